@@ -95,7 +95,10 @@ class ApacheBrokersOnCastellanZkTest {
     assertEquals(other, pair.controller());
   }
 
-  /** A paused process keeps its connection open, so only the session timeout detects it. */
+  /**
+   * Pauses the controller and checks that it loses its session. A paused process keeps its
+   * ZooKeeper connection open, so only the session timeout detects the pause.
+   */
   private static void verifyPausedControllerLosesSession(ApacheBrokerPair pair) {
     int paused = pair.controller();
     int other = 1 - paused;

@@ -29,7 +29,7 @@ final class BasicKafkaCliScenario {
     prefix = "v" + session.release().version().replace('.', '-');
   }
 
-  /** Runs the whole script. */
+  /** Runs all commands of the scenario. */
   static void run(KafkaCliTranscriptRecorder session) {
     BasicKafkaCliScenario script = new BasicKafkaCliScenario(session);
     script.manageTopics();
@@ -60,7 +60,10 @@ final class BasicKafkaCliScenario {
     session.list(TOPICS, prefix);
   }
 
-  /** The tool writes the znodes directly, and the broker must react to them. */
+  /**
+   * Manages a topic with {@code --zookeeper}. The tool then writes the znodes directly, and the
+   * broker must react to those changes.
+   */
   private void manageTopicsOnZooKeeper() {
     String topic = prefix + "-on-zookeeper";
     session.runOnZooKeeper(

@@ -47,7 +47,7 @@ class BrokerCrashDurabilityTest {
         assertNoRecordLost(client, directory, acknowledged, round);
       }
       for (int round = 0; round < ROUNDS; round++) {
-        // still present after all later kills
+        // The records of every round must still be present after all later kills.
         assertNoRecordLost(client, directory, acknowledged, round);
       }
     }
@@ -65,7 +65,8 @@ class BrokerCrashDurabilityTest {
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
-        int killAt = 52 + 7 * round; // hits each of the five steps in turn
+        // successive rounds kill the broker at each of the client's five steps in turn
+        int killAt = 52 + 7 * round;
         List<String> acknowledged;
         try (ZkAndBrokerProcesses servers = ZkAndBrokerProcesses.castellan(directory, lines)) {
           acknowledged =

@@ -52,7 +52,10 @@ class BrokerFailoverTest {
     }
   }
 
-  /** Returns one layout in the default build and all of them in the full matrix. */
+  /**
+   * Returns every layout if {@code castellan.matrix=full} is set, and otherwise only the layout
+   * with three Castellan brokers.
+   */
   static List<ClusterLayout> layouts() {
     return CompatibilityMatrix.isFull()
         ? List.of(ClusterLayout.values())

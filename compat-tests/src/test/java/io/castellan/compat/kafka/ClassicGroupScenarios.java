@@ -90,7 +90,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
     oneMember();
     twoMembers();
     if (groupMaxSizeIsThree && versions.applyAsInt(ApiKey.JOIN_GROUP) < 4) {
-      groupAtMaxSize(); // later versions add pending members, which delay the rebalance
+      // from JoinGroup v4 on, new members are first pending, which delays the rebalance
+      groupAtMaxSize();
     }
     if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= FIRST_STATIC_MEMBERSHIP_VERSION) {
       staticMembers();
@@ -188,7 +189,9 @@ final class ClassicGroupScenarios implements AutoCloseable {
     record("no group, leave", nonMember.withMemberId("m").leave());
     record("no group, delete before it has offsets", nonMember.delete());
     if (versions.applyAsInt(ApiKey.OFFSET_COMMIT) == 0) {
-      return; // would be a znode with an empty name
+      // OffsetCommit v0 stores offsets in ZooKeeper, where the group's znode would have an empty
+      // name
+      return;
     }
     record("no group, commit", nonMember.commit());
     record("no group, commit of a member", nonMember.withMemberId("m").withGeneration(1).commit());
@@ -210,7 +213,10 @@ final class ClassicGroupScenarios implements AutoCloseable {
 
   // ---- groups with members ----
 
-  /** Joins as a real client does, retrying with the assigned id after MEMBER_ID_REQUIRED. */
+  /**
+   * Joins the group as a real client does, retrying with the assigned member id after
+   * MEMBER_ID_REQUIRED.
+   */
   private RawClassicGroupClient joinGroup(String label, RawClassicGroupClient member)
       throws IOException {
     JoinGroup.Response response = member.join();
@@ -396,14 +402,15 @@ final class ClassicGroupScenarios implements AutoCloseable {
     third.beginJoin();
     Await.until(
         "three members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 3);
-    // Only members that await a JoinGroup response count toward the limit, so a fourth fits until
-    // the first rejoins.
+    // Only members that await a JoinGroup response count toward group.max.size, so a fourth member
+    // fits until the first member rejoins.
     fourth.beginJoin();
     Await.until(
         "four members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 4);
     record("full group, the first is too late", first.join());
     for (RawClassicGroupClient other : List.of(second, third, fourth)) {
-      JoinGroup.Response joined = other.endJoin(); // any of them may be the leader
+      // any of these members may be the group leader
+      JoinGroup.Response joined = other.endJoin();
       record("full group, another", joined.errorCode() + " generation " + joined.generationId());
     }
     record("full group, the first comes back", first.withMemberId("").join());

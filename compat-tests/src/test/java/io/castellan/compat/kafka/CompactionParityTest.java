@@ -78,8 +78,8 @@ class CompactionParityTest {
   }
 
   /**
-   * Covers the message formats that were kept for old consumers, which only brokers before 3.0 can
-   * write.
+   * Covers message formats v0 and v1, which operators kept for old consumers and which only brokers
+   * before 3.0 can write.
    */
   @ParameterizedTest
   @ValueSource(strings = {"0.9.0", "0.10.2"})

@@ -25,7 +25,7 @@ final class ConfigsCliScenario {
   }
 
   /**
-   * Runs the whole script.
+   * Runs all commands of the scenario.
    *
    * @param providerDirectory a directory for the config provider's files
    */
@@ -128,7 +128,7 @@ final class ConfigsCliScenario {
 
   private void updateUnknownFeatures() {
     if (session.release().isAtLeast(3, 3)) {
-      // older tools manage features only through ZooKeeper
+      // Tools before 3.3 manage features only through ZooKeeper.
       session.run(FEATURES, "upgrade --feature no.such.feature=1");
       session.run(FEATURES, "downgrade --feature no.such.feature=1");
       session.run(FEATURES, "disable --feature no.such.feature");

@@ -36,7 +36,7 @@ class ConsumerGroupHeartbeatParityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  void responsesMatchKafka440() throws Exception {
+  void responsesMatchApacheKafka44() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempWorkspace workspace = new TempWorkspace("heartbeats");
         ZkAndBrokerProcesses apache =
@@ -133,7 +133,8 @@ class ConsumerGroupHeartbeatParityTest {
         recorder
             .heartbeat("the first member rejoins", Member.of("g", "a", 0).subscribedTo(topics))
             .memberEpoch();
-    // Apache Kafka waits a second between assignments. Castellan does not for small groups.
+    // Repeat the heartbeat because Apache Kafka waits a second between assignments, while Castellan
+    // assigns small groups immediately.
     recorder.heartbeatUntil(
         "the second member joins",
         Member.of("g", "b", 0).subscribedTo(topics),
@@ -189,8 +190,8 @@ class ConsumerGroupHeartbeatParityTest {
   }
 
   /**
-   * Commits offsets in a transaction for the member that just committed. Version 6 is the first
-   * with member epoch errors.
+   * Commits offsets in a transaction for the member of group {@code o}, with several member epochs.
+   * TxnOffsetCommit v6 is the first version with member epoch errors.
    */
   private static void transactionalOffsets(
       ConsumerHeartbeatRecorder recorder, RawKafkaConnection session, Uuid topic)

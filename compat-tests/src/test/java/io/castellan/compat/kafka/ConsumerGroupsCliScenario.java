@@ -36,7 +36,7 @@ final class ConsumerGroupsCliScenario {
   }
 
   /**
-   * Runs the whole script.
+   * Runs all commands of the scenario.
    *
    * @param directory an empty directory for temporary files
    * @param consumerConfigs the config of the groups' consumers
@@ -62,7 +62,8 @@ final class ConsumerGroupsCliScenario {
     try (ConsumerProcessLauncher consumers =
         new ConsumerProcessLauncher(session.bootstrap(), topic, group, directory)) {
       ConsumerHistoryReader journals = new ConsumerHistoryReader(directory);
-      // Either member may get two partitions, so both use the same client id.
+      // Either member may get two of the three partitions, so both use the same client id to keep
+      // the tool's output deterministic.
       consumers.join(
           session.release(),
           "two",
@@ -102,7 +103,7 @@ final class ConsumerGroupsCliScenario {
     groups(reset + " --by-duration PT0S --execute");
     groups(reset + " --to-current --execute");
     if (!session.release().isAtLeast(3, 0)) {
-      // later tools retry a missing partition for a minute
+      // Tools from 3.0 on would retry the missing partition for a minute.
       groups(reset + ":7 --to-latest --execute");
     }
     groups("--reset-offsets --all-topics --to-earliest --execute --group " + group);
@@ -144,7 +145,7 @@ final class ConsumerGroupsCliScenario {
     session.run(TOPICS, "--delete --topic " + topic);
   }
 
-  /** Runs the tool and sorts its output, whose row order is arbitrary. */
+  /** Runs kafka-consumer-groups and sorts its output, whose row order is arbitrary. */
   private void groups(String options) {
     session.runSorted(CONSUMER_GROUPS, options);
   }

@@ -166,7 +166,7 @@ final class ConsumerHeartbeatRecorder {
     transcript.append('\n');
   }
 
-  /** Records the response to another kind of request. */
+  /** Records the response to a request other than ConsumerGroupHeartbeat. */
   void recordOther(String label, Object response) {
     transcript.append("? ").append(label).append('\n').append(response).append('\n');
   }

@@ -86,8 +86,10 @@ final class ConsumerHistoryReader {
   }
 
   /**
-   * Returns the partition and offset of each start of reading, ignoring the first {@code skipped}
-   * lines of each journal.
+   * Returns the partition and offset at which a member started reading, for every such start in the
+   * journal files.
+   *
+   * @param skipped the number of lines to ignore at the beginning of each journal file
    */
   List<long[]> starts(Map<Path, Integer> skipped) {
     List<long[]> starts = new ArrayList<>();

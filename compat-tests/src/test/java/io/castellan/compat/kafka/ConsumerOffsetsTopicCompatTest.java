@@ -123,7 +123,10 @@ class ConsumerOffsetsTopicCompatTest {
     Stream.of(groups).forEach(group -> group.awaitRead(count));
   }
 
-  /** The members of one group, with their journals. */
+  /**
+   * The members of one consumer group, with the journal files in which they record their reads and
+   * commits.
+   */
   private static final class ConsumerGroupUnderTest implements AutoCloseable {
     private final String bootstrap;
     private final String group;

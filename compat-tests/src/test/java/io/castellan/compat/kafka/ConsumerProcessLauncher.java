@@ -27,9 +27,9 @@ final class ConsumerProcessLauncher implements AutoCloseable {
   private final List<AutoCloseable> processes = new ArrayList<>();
 
   /**
-   * Creates the group without starting a member.
+   * Creates the launcher without starting a member.
    *
-   * @param directory the directory for the members' journals
+   * @param directory the directory for the files in which the members record their history
    */
   ConsumerProcessLauncher(String bootstrap, String topic, String group, Path directory) {
     this.bootstrap = bootstrap;

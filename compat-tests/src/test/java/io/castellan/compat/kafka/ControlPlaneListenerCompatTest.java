@@ -47,7 +47,7 @@ class ControlPlaneListenerCompatTest {
           "inter.broker.listener.name=BROKERS");
 
   /**
-   * Whether a broker lacks the listener, only opens it, or also names it in {@code
+   * Whether a broker lacks the control plane listener, only opens it, or also names it in {@code
    * control.plane.listener.name}.
    */
   enum ListenerSetup {
@@ -79,8 +79,8 @@ class ControlPlaneListenerCompatTest {
   }
 
   /**
-   * Returns the layouts to test. The default build uses only Castellan brokers, one of which does
-   * not have the listener yet.
+   * Returns the cluster layouts to test. The default build uses only Castellan brokers, one of
+   * which does not have the control plane listener yet.
    */
   static List<ClusterLayout> layouts() {
     List<ClusterLayout> layouts = new ArrayList<>();

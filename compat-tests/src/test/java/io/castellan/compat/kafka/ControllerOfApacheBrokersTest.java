@@ -48,8 +48,8 @@ class ControllerOfApacheBrokersTest {
           "replica.high.watermark.checkpoint.interval.ms=600000");
 
   /**
-   * Older inter-broker protocols use other versions of all controller requests, and their leaders
-   * write the ISR to ZooKeeper themselves.
+   * Returns the inter-broker protocol versions to test. Older protocols use other versions of all
+   * controller requests, and their leaders write the ISR to ZooKeeper themselves.
    */
   static List<String> protocols() {
     return CompatibilityMatrix.isFull() ? List.of("3.4", "2.3", "0.11.0") : List.of("3.4");
@@ -60,7 +60,7 @@ class ControllerOfApacheBrokersTest {
   void managesApacheBrokersThroughTopicLifecycle(String protocol, @TempDir Path directory)
       throws IOException {
     List<String> lines = new ArrayList<>(BROKER_CONFIG);
-    if (!protocol.equals("3.4")) { // Castellan detects 3.4 by itself
+    if (!protocol.equals("3.4")) { // Castellan detects protocol 3.4 without this setting
       lines.add("inter.broker.protocol.version=" + protocol);
     }
     int port = PortAllocator.free();
@@ -151,9 +151,10 @@ class ControllerOfApacheBrokersTest {
   }
 
   /**
-   * Apache Kafka checkpoints only the partitions in the first LeaderAndIsr request, and resets the
-   * high watermarks of all others to 0. The controller must therefore not send a leaderless
-   * partition ahead of the rest.
+   * Asserts that the broker's high watermark checkpoint lists all of its partitions. Apache Kafka
+   * checkpoints only the partitions in the first LeaderAndIsr request, and resets the high
+   * watermarks of all others to 0. The controller must therefore not send a leaderless partition
+   * ahead of the rest.
    */
   private static void assertKeepsHighWatermarks(Path directory) {
     Path file = directory.resolve("logs").resolve("replication-offset-checkpoint");

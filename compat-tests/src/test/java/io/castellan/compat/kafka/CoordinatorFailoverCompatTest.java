@@ -26,7 +26,7 @@ class CoordinatorFailoverCompatTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int FAILOVERS = CompatibilityMatrix.isFull() ? 6 : 1;
 
-  /** Enough records that the copy is still running at the last failover. */
+  /** Enough records that the transactional client is still copying them at the last failover. */
   private static final int RECORDS = CompatibilityMatrix.isFull() ? 60_000 : 3_000;
 
   private static final List<String> BROKER_CONFIG =
@@ -41,8 +41,8 @@ class CoordinatorFailoverCompatTest {
           "transaction.state.log.num.partitions=1");
 
   /**
-   * Returns the layouts (O for Castellan, S for Apache Kafka). Mixed clusters run only in the full
-   * matrix.
+   * Returns the cluster layouts, with one letter per broker (O for Castellan, S for Apache Kafka).
+   * Mixed clusters run only with {@code castellan.matrix=full}.
    */
   static List<String> layouts() {
     return CompatibilityMatrix.isFull() ? List.of("OOO", "OSO", "SOS") : List.of("OOO");

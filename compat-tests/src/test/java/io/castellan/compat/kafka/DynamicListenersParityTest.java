@@ -26,8 +26,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests that a listener can be added, advertised and removed on a running broker and survives a
- * restart, as in Apache Kafka, while a producer on another listener loses nothing. Runs only in the
- * full matrix, because the server module has its own tests for every build.
+ * restart, as in Apache Kafka, while a producer on another listener loses nothing. Runs only with
+ * {@code castellan.matrix=full}, because the server module has its own dynamic listener tests,
+ * which run in every build.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -133,7 +134,7 @@ class DynamicListenersParityTest {
     addConfig(session, "listeners=[" + both + ",NEW://127.0.0.1:1]");
     addConfig(session, "advertised.listeners=[" + both + ",NEW://127.0.0.1:1]");
     addConfig(session, "listener.security.protocol.map=[PLAINTEXT:SASL_PLAINTEXT,OUT:PLAINTEXT]");
-    // accepted; takes effect on restart
+    // Unlike the changes above, this one is accepted and takes effect on restart.
     addConfig(session, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
   }
 

@@ -29,7 +29,10 @@ final class ExactlyOnceCopyFixture implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int PARTITIONS = 3;
 
-  /** Enough records for several transactions. */
+  /**
+   * Number of records that the replacement client must copy to show progress, which is enough for
+   * several transactions.
+   */
   private static final int RECORDS_AFTER_TAKEOVER = 200;
 
   private final TransactionalTopicCopierLauncher launcher;
@@ -40,7 +43,10 @@ final class ExactlyOnceCopyFixture implements AutoCloseable {
   private final KafkaTestSetupClient testClient = new KafkaTestSetupClient();
   private final List<Client> clients = new ArrayList<>();
 
-  /** One client process and its journal. Normally only one runs at a time. */
+  /**
+   * One client process and the journal file in which it records its progress. Normally only one
+   * client runs at a time.
+   */
   private record Client(ServerProcess process, Path journal) {
     /** Returns the number of journal lines that start with the given text. */
     long count(String prefix) {
@@ -121,7 +127,10 @@ final class ExactlyOnceCopyFixture implements AutoCloseable {
         () -> clients.stream().mapToInt(Client::copiedCount).max().orElse(0) >= target);
   }
 
-  /** Waits until the client's journal next reports the given step of a transaction. */
+  /**
+   * Waits until the client next writes the given transaction step, such as {@code sending} or
+   * {@code ending}, to its journal file.
+   */
   void awaitStep(String step) {
     Client client = last();
     long before = client.count(step);

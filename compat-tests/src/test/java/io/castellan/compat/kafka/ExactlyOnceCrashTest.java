@@ -26,16 +26,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 class ExactlyOnceCrashTest {
   /**
-   * The full matrix injects every fault at every step; the default build injects only the first
-   * three faults, once each.
+   * With {@code castellan.matrix=full}, every fault is injected at every transaction step. The
+   * default build injects only the first three faults, once each.
    */
   private static final int FAULT_COUNT = CompatibilityMatrix.isFull() ? 12 : 3;
 
   private static final int RECORDS = 3_000;
 
   /**
-   * Lower than the number of transactions in the copy, and higher than the number of producer
-   * restarts.
+   * The producer epoch exceeds this value only if every transaction bumps it: the test runs more
+   * transactions than this, but restarts the producer less often.
    */
   private static final int EPOCH_THRESHOLD = 50;
 

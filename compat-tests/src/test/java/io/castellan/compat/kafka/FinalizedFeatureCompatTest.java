@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Tests transaction.version=2, which in ZooKeeper mode only Castellan brokers support. It cannot be
  * finalized while an Apache Kafka broker is in the cluster, and no Apache broker can join once it
- * is finalized. Runs only in the full matrix.
+ * is finalized. Runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")

@@ -22,15 +22,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Tests hanging transactions, which no coordinator knows about (KIP-664). The broker logs them, and
  * {@code kafka-transactions.sh} finds and aborts them with the same output as on Apache Kafka
- * 3.9.2, which the full matrix also runs.
+ * 3.9.2. With {@code castellan.matrix=full}, the expected output is also checked against that
+ * release.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class HangingTransactionToolTest {
   private static final String TOPIC = "t";
 
   /**
-   * Otherwise the broker would reject a transactional batch for a transaction that was never
-   * started.
+   * Disables partition verification, with which the broker would reject a transactional batch for a
+   * transaction that was never started.
    */
   private static final List<String> VERIFICATION_DISABLED =
       List.of("transaction.partition.verification.enable=false");

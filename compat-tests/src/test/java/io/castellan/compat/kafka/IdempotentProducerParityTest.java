@@ -22,9 +22,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the responses to idempotent producers that are unknown to the broker, send duplicates or
- * skip sequence numbers. They must match Apache Kafka 3.4.1, which the full matrix also runs. An
- * unknown producer is accepted (KIP-360) instead of getting {@code UNKNOWN_PRODUCER_ID} as before
- * 2.5.
+ * skip sequence numbers. They must match Apache Kafka 3.4.1; with {@code castellan.matrix=full},
+ * the expected responses are also checked against that release. An unknown producer is accepted
+ * (KIP-360) instead of getting {@code UNKNOWN_PRODUCER_ID} as before 2.5.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class IdempotentProducerParityTest {

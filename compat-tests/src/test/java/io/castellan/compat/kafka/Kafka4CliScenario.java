@@ -34,7 +34,7 @@ final class Kafka4CliScenario {
   }
 
   /**
-   * Runs the whole script.
+   * Runs all commands of the scenario.
    *
    * @param directory an empty directory for temporary files
    */
@@ -118,7 +118,8 @@ final class Kafka4CliScenario {
       session.run(SHARE_GROUPS, "--describe --group s");
       session.run(SHARE_GROUPS, "--describe --group s --verbose");
       session.run(SHARE_GROUPS, "--describe --group s --state");
-      // The epochs are not compared, because Apache Kafka's has been bumped once more by now.
+      // The epochs are not compared, because at this point Apache Kafka has bumped its epoch once
+      // more than Castellan.
       session.run(
           SHARE_GROUPS, "--describe --group s --state --verbose", "(?m)^s \\S+ \\S+ Stable");
       session.run(SHARE_GROUPS, "--describe --group s --members");

@@ -24,7 +24,10 @@ class Kafka4ToolsParityTest {
   private static final TempWorkspace WORKSPACE = new TempWorkspace("new-tools");
   private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
-  /** The same id as the Apache Kafka broker. */
+  /**
+   * The Castellan broker uses the same id as the Apache Kafka broker, so that the tools print the
+   * same output.
+   */
   private static final int BROKER_ID = 1;
 
   @BeforeAll
@@ -64,7 +67,7 @@ class Kafka4ToolsParityTest {
   }
 
   @Test
-  void clientMetricsToolOf39MatchesApacheKafka() {
+  void kafka39ClientMetricsToolMatchesApacheKafka() {
     KafkaCliTranscriptRecorder.compare(
         ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4CliScenario::manageClientMetrics);
   }

@@ -52,7 +52,7 @@ final class KafkaCliTranscriptRecorder {
   }
 
   /**
-   * Creates a session with an empty transcript.
+   * Creates a recorder with an empty transcript.
    *
    * @param bootstrap the broker's address
    * @param connect the ZooKeeper connect string
@@ -163,7 +163,10 @@ final class KafkaCliTranscriptRecorder {
     return runAndRecord(tool, List.of(), "--zookeeper " + connect + " " + options);
   }
 
-  /** Runs a tool that takes the broker's address through another option. */
+  /**
+   * Runs a tool that takes the broker's address through the given option, such as {@code
+   * --broker-list}.
+   */
   CliToolResult runWith(String brokerOption, ApacheCliTool tool, String options) {
     return runAndRecord(tool, List.of(), brokerOption + " " + bootstrap + " " + options);
   }

@@ -77,7 +77,7 @@ class KafkaClientAuthCompatTest {
     lines.add("advertised.listeners=" + listeners);
     lines.addAll(store("keystore", server.keys()).lines().toList());
     lines.addAll(trust.lines().toList());
-    // SSL listener only; SASL_SSL clients have no certificate
+    // Client certificates are required only on the SSL listener; SASL_SSL clients have none.
     lines.add("ssl.client.auth=required");
     lines.add("ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/L,DEFAULT");
     lines.add("sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
@@ -231,8 +231,8 @@ class KafkaClientAuthCompatTest {
   }
 
   /**
-   * Uses two generations of kafka-acls: one goes through the broker and the other writes to
-   * ZooKeeper.
+   * Uses kafka-acls 3.9.2, which goes through the broker, and kafka-acls 2.7.2, which writes to
+   * ZooKeeper directly.
    */
   @Test
   void aclsControlTopicAccess() throws IOException {
@@ -382,8 +382,9 @@ class KafkaClientAuthCompatTest {
   }
 
   /**
-   * Uses a new JVM, because the client registers its SCRAM provider only once per JVM and later
-   * logins ignore tokens.
+   * Asserts that a client that logs in with a delegation token fails to create a token with the
+   * expected message. Uses a new JVM, because the client registers its SCRAM provider only once per
+   * JVM and later logins ignore tokens.
    */
   private static void assertRefused(String expectedMessage, String tokenConfig) {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {

@@ -65,7 +65,8 @@ class KafkaClusterChaosTest {
               new VerifyingTransactionalProducer(cluster.bootstrap(), "tx", PARTITIONS);
           VerifyingConsumer transactionReader =
               new VerifyingConsumer(cluster.bootstrap(), "tx", PARTITIONS)) {
-        // create the transaction state topic while all brokers are up
+        // Wait for a first commit, which creates the transaction state topic while all brokers are
+        // up.
         transactions.awaitCommit();
         long end = System.nanoTime() + TEST_DURATION.toNanos();
         while (System.nanoTime() < end) {
@@ -116,7 +117,8 @@ class KafkaClusterChaosTest {
           cluster.start((broker + id) % FaultInjectionKafkaCluster.BROKERS);
         }
       }
-      case REPLACE_DISK -> { // kill all; the broker with the empty disk restarts first
+      case REPLACE_DISK -> {
+        // kill all brokers, then restart the one with the empty disk first
         awaitInSync(cluster.cluster());
         for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
           cluster.kill(id);

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests that Kafka Connect copies a file through a topic to another file while its workers and the
- * broker are killed. It takes minutes, so it runs only in the full matrix.
+ * broker are killed. It takes minutes, so it runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -88,7 +88,7 @@ class KafkaConnectCompatTest {
         appendLines();
         awaitSinkOutput(workers);
         Map<Integer, List<String>> values = testClient.values(bootstrap, TOPIC);
-        if (release.isAtLeast(3, 4)) { // KIP-618
+        if (release.isAtLeast(3, 4)) { // exactly-once source connectors (KIP-618)
           assertEquals(Map.of(0, lines()), values, "each line is in the topic exactly once");
         }
       } finally {

@@ -68,7 +68,8 @@ class KafkaDataDirCompatTest {
   }
 
   /**
-   * Returns the Apache releases to test. Another test already covers 3.4.1 in the default build.
+   * Returns the Apache releases to test. {@link #opensApacheDirectoriesAndApacheReopensThem}
+   * already covers 3.4.1 in the default build.
    */
   static List<ApacheRelease> receivers() {
     return CompatibilityMatrix.isFull()
@@ -104,12 +105,13 @@ class KafkaDataDirCompatTest {
   }
 
   /**
-   * Only brokers before 3.0 write these formats. Castellan appends batches in the current format
-   * after them.
+   * Only brokers before 3.0 write message formats v0 and v1. Castellan appends batches in the
+   * current format to such logs.
    */
   @ParameterizedTest
   @CsvSource({"0.9.0, false", "0.9.0, true", "0.10.2, false", "0.10.2, true"})
-  void swapsOldMessageFormatsInEveryCodec(String format, boolean killed, @TempDir Path directory) {
+  void logsWithOldMessageFormatsMoveBetweenApacheAndCastellanInEveryCodec(
+      String format, boolean killed, @TempDir Path directory) {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     List<String> old = new ArrayList<>(BROKER_CONFIG);
     old.add("log.message.format.version=" + format);
@@ -142,9 +144,12 @@ class KafkaDataDirCompatTest {
     }
   }
 
-  /** Such offsets exist in clusters that never finished an upgrade from 0.10. */
+  /**
+   * Offsets in the message format from before 0.11 exist in clusters that never finished an upgrade
+   * from 0.10.
+   */
   @Test
-  void loadsCommittedOffsetsInPre011MessageFormat(@TempDir Path directory) {
+  void loadsCommittedOffsetsStoredInMessageFormatV1(@TempDir Path directory) {
     if (CompatibilityMatrix.isFull()) {
       List<String> old =
           List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");

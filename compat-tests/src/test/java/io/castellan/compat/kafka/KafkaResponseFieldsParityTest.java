@@ -33,7 +33,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class KafkaResponseFieldsParityTest {
   private static final List<String> BROKER_CONFIG = List.of("group.max.size=3");
 
-  /** The highest version of any group API. The default build runs only three of the rounds. */
+  /**
+   * The last round number, which is the highest version of any group API. Round n uses API version
+   * n; the default build runs only rounds 0, 5 and 10.
+   */
   private static final int ROUNDS = 10;
 
   private static @Nullable TempWorkspace workspace;
@@ -59,7 +62,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   @Test
-  void produceAndFetchResponsesMatchKafka392() throws Exception {
+  void produceAndFetchResponsesMatchApacheKafka39() throws Exception {
     CliTranscriptAssertions.assertEqual(
         "? ",
         runProduceAndFetch(apache, 0, 11, 0, 17),
@@ -67,7 +70,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   @Test
-  void groupResponsesMatchKafka392() throws Exception {
+  void groupResponsesMatchApacheKafka39() throws Exception {
     Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
     CliTranscriptAssertions.assertEqual(
         "? ",
@@ -76,14 +79,14 @@ class KafkaResponseFieldsParityTest {
   }
 
   @Test
-  void logApiResponsesMatchKafka392() throws Exception {
+  void logApiResponsesMatchApacheKafka39() throws Exception {
     Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
     CliTranscriptAssertions.assertEqual(
         "? ", runLogScenarios(apache, supported), runLogScenarios(castellan, supported));
   }
 
   @Test
-  void describeConfigsResponsesMatchKafka392() throws Exception {
+  void describeConfigsResponsesMatchApacheKafka39() throws Exception {
     Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
     CliTranscriptAssertions.assertEqual(
         "? ", runConfigScenarios(apache, supported), runConfigScenarios(castellan, supported));
@@ -91,7 +94,7 @@ class KafkaResponseFieldsParityTest {
 
   /** Kafka 4.4.0 runs in KRaft mode and no longer supports the oldest API versions. */
   @Test
-  void responsesMatchKafka440() throws Exception {
+  void responsesMatchApacheKafka44() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempWorkspace newest = new TempWorkspace("fields-4.4");
         ZkAndBrokerProcesses kraft =

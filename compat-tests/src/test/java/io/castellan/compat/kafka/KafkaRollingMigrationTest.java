@@ -41,7 +41,7 @@ class KafkaRollingMigrationTest {
   }
 
   @Test
-  void rollingMigrationAndRollbackLoseAndDuplicateNoRecords(@TempDir Path directory) {
+  void rollingMigrationAndRollbackNeitherLoseNorDuplicateRecords(@TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
         MixedApacheCastellanKafkaCluster cluster =

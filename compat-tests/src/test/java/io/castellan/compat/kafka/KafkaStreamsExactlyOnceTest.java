@@ -143,7 +143,7 @@ class KafkaStreamsExactlyOnceTest {
                 "producer.transaction.timeout.ms=10000"));
     config.addAll(application.config);
     if (!config.contains("group.protocol=streams")) {
-      // with the streams protocol, the broker sets it
+      // With the streams protocol, the broker sets the session timeout instead.
       config.add("session.timeout.ms=6000");
     }
     Path file = ApacheServerLauncher.write(directory.resolve("application.properties"), config);

@@ -34,9 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that tools that read ZooKeeper directly, such as CMAK, Burrow and EFAK, find the same
  * znodes, keys and values with Castellan brokers as with Apache Kafka 3.9.2.
  *
- * <p>The znodes of Apache Kafka are recorded in a resource file next to this class. The full matrix
- * checks that recording against real brokers and writes their output to {@code target} under the
- * same name.
+ * <p>The znodes of Apache Kafka are recorded in a resource file next to this class. With {@code
+ * castellan.matrix=full}, the test checks that recording against real Apache brokers and writes
+ * their znodes to a file of the same name in {@code target}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class KafkaZnodeLayoutParityTest {
@@ -80,7 +80,7 @@ class KafkaZnodeLayoutParityTest {
 
   @Test
   @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
-  void recordingMatchesApacheKafka(@TempDir Path directory) throws Exception {
+  void recordedZnodesMatchRunningApacheKafka(@TempDir Path directory) throws Exception {
     List<String> apache = dumpZnodes(directory, true);
     Files.write(Path.of("target", RECORDING_FILE), apache);
     assertEquals(String.join("\n", recorded()), String.join("\n", apache));

@@ -37,7 +37,7 @@ final class LegacyConsumerGroupsCliScenario {
   }
 
   /**
-   * Runs the whole script.
+   * Runs all commands of the scenario.
    *
    * @param directory an empty directory for temporary files
    */
@@ -63,7 +63,8 @@ final class LegacyConsumerGroupsCliScenario {
     try (ConsumerProcessLauncher consumers =
         new ConsumerProcessLauncher(session.bootstrap(), topic, group, directory)) {
       ConsumerHistoryReader journals = new ConsumerHistoryReader(directory);
-      for (String member : MEMBERS) { // one process each, because they block on each other
+      for (String member : MEMBERS) {
+        // one process per member, because these old consumers would block each other
         consumers.join(session.release(), member, 1, "client.id=reader");
       }
       Await.until(
@@ -123,7 +124,7 @@ final class LegacyConsumerGroupsCliScenario {
     session.runOnZooKeeper(CONSUMER_GROUPS, "--list");
   }
 
-  /** Runs the tool and sorts its output, whose row order is arbitrary. */
+  /** Runs kafka-consumer-groups and sorts its output, whose row order is arbitrary. */
   private void groups(String options) {
     boolean needsNewConsumerFlag =
         !session.release().isAtLeast(0, 10) || session.release() == ApacheRelease.KAFKA_0_10_0_1;

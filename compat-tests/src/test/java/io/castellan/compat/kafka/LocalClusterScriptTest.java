@@ -124,7 +124,7 @@ class LocalClusterScriptTest {
         && topic.partitions().stream().allMatch(partition -> partition.isr().size() == 3);
   }
 
-  /** The script's process and the servers that it started. */
+  /** The process of the {@code castellan run} script and the servers that it started. */
   private static final class ScriptProcess implements AutoCloseable {
     private final Process script;
     private final Path output;

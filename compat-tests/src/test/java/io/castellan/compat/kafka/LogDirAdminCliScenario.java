@@ -30,7 +30,7 @@ final class LogDirAdminCliScenario {
   }
 
   /**
-   * Runs the whole script.
+   * Runs all commands of the scenario.
    *
    * @param directory an empty directory for temporary files
    */
@@ -49,7 +49,7 @@ final class LogDirAdminCliScenario {
     session.run(LOG_DIRS, "--describe --topic-list " + topic);
     session.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list " + brokerId);
     if (session.release().isAtLeast(3, 0)) {
-      // older tools retry a missing broker for a minute
+      // Tools before 3.0 would retry the missing broker for a minute.
       session.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list 77," + brokerId);
     }
     session.run(LOG_DIRS, "--describe --topic-list no-such-topic");

@@ -59,8 +59,8 @@ class LogDirFailureParityTest {
   }
 
   /**
-   * In a mixed cluster, the controller of either implementation must move leadership away from the
-   * failed directory.
+   * In a mixed cluster, the controller must move leadership away from the failed log directory,
+   * whether it runs on Castellan or on Apache Kafka.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

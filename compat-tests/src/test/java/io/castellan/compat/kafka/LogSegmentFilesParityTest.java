@@ -117,8 +117,8 @@ class LogSegmentFilesParityTest {
   }
 
   /**
-   * Checks that the counts are equal. A log's MBeans may be registered slightly after the log, so
-   * the caller retries.
+   * Checks that the offset, replica count and message count MBeans have the same values on both
+   * brokers. A log's MBeans may be registered slightly after the log, so the caller retries.
    */
   private static void requireEqualCounts(
       Map<String, String> apache, Map<String, String> castellan) {

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests MirrorMaker 1 and 2 in both directions between an Apache Kafka cluster and a Castellan
- * cluster. It takes minutes, so it runs only in the full matrix.
+ * cluster. It takes minutes, so it runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -71,7 +71,8 @@ class MirrorMakerTest {
       ServerProcess mirror = startMirrorMaker2(release, mirrorDirectory, apache, castellan);
       try {
         awaitCopies(testClient, apache, castellan, 1);
-        // Newer releases do not translate offsets from before their start.
+        // Newer MirrorMaker releases do not translate offsets of records copied before they
+        // started, so wait for the group offsets before the restart.
         awaitGroup(testClient, castellan, "apache.t");
         awaitGroup(testClient, apache, "castellan.t");
         mirror.kill();

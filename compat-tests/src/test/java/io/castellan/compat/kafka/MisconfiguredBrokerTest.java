@@ -45,7 +45,8 @@ class MisconfiguredBrokerTest {
                   PortAllocator.free(),
                   connect,
                   "broker.id=0",
-                  "zookeeper.session.timeout.ms=4000")); // how long it waits for the id
+                  // limits the wait for the broker id to become free
+                  "zookeeper.session.timeout.ms=4000"));
 
       cluster.broker(1).stop();
       assertStartupFails(

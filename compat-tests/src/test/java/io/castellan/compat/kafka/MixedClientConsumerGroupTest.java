@@ -84,8 +84,8 @@ class MixedClientConsumerGroupTest {
       group.awaitAssigned(1);
       group.join(ApacheRelease.KAFKA_2_7_2, "second", 1, cooperative);
       group.awaitAssigned(2);
-      // Six of the twelve partitions moved once. A member does not restart the partitions that it
-      // keeps.
+      // The first member started 12 partitions and 6 of them moved to the second member. A member
+      // does not restart the partitions that it keeps.
       assertEquals(12 + 6, group.journals.startCount());
     }
   }
@@ -137,7 +137,10 @@ class MixedClientConsumerGroupTest {
     }
   }
 
-  /** A broker, the group's consumers and their journals. */
+  /**
+   * A broker, the group's consumers, and the journal files in which they record their reads and
+   * commits.
+   */
   private final class GroupFixture implements AutoCloseable {
     private final int partitions;
     private final int zooKeeperPort = PortAllocator.free();

@@ -112,7 +112,7 @@ class MixedClusterBrokerFailoverTest {
             records.awaitMore(PROGRESS);
             brokers.put(leader, layout.start(cluster, leader));
             cluster.awaitInSync("t", 2, INITIAL_ASSIGNMENT.size());
-            // or the preferred leader election fails
+            // The preferred leader election covers this topic too and fails unless it is in sync.
             cluster.awaitInSync("gone", 2, INITIAL_ASSIGNMENT.size());
             cluster.run(
                 0,

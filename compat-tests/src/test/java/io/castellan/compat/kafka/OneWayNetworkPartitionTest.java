@@ -11,8 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests a one-way network failure in which a broker's responses to other brokers are dropped,
- * although it still receives their requests and its own requests succeed. The controller is
- * affected first and, in the full matrix, another broker next.
+ * although it still receives their requests and its own requests succeed. The failure hits the
+ * controller first and, with {@code castellan.matrix=full}, then another broker.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class OneWayNetworkPartitionTest {
@@ -30,7 +30,8 @@ class OneWayNetworkPartitionTest {
           records.awaitMore(100);
           faultCluster.interBrokerProxy(isolated).dropResponses();
           cluster.awaitOnlyIsrMember("t", isolated);
-          records.awaitMore(100); // on the partitions that other brokers lead
+          // writes continue on the partitions that other brokers lead
+          records.awaitMore(100);
           faultCluster.interBrokerProxy(isolated).restore();
           cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
         }

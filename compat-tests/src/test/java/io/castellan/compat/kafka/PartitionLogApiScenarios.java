@@ -32,7 +32,10 @@ final class PartitionLogApiScenarios {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final int CONSUMER = -1;
 
-  /** The partitions of the {@link #LOG} topic. */
+  /**
+   * This constant and the following ones are partition numbers of the {@link #LOG} topic, named
+   * after the state of each partition's log.
+   */
   private static final int SEGMENTS = 0;
 
   private static final int EMPTY = 1;
@@ -192,7 +195,7 @@ final class PartitionLogApiScenarios {
     recordListOffsets("an unknown topic", version, list(version, CONSUMER, 0, "unknown", end));
     recordListOffsets("the debugging replica id", version, list(version, -2, 0, LOG, end));
     if (version > 0) {
-      // in v0, Apache Kafka responds once per duplicate and Castellan does not
+      // In v0, Apache Kafka responds once per duplicate partition and Castellan does not.
       recordListOffsets(
           "the same partition twice", version, list(version, CONSUMER, 0, LOG, end, end));
     } else {

@@ -30,7 +30,7 @@ final class ReassignmentCliScenario {
   }
 
   /**
-   * Runs the whole script.
+   * Runs all commands of the scenario.
    *
    * @param directory an empty directory for temporary files
    */
@@ -144,7 +144,10 @@ final class ReassignmentCliScenario {
     reassign("--cancel" + plan("wrong", topic, 0, "[0,1]"));
   }
 
-  /** The tool writes the znodes directly, and the controller must react to them. */
+  /**
+   * Reassigns a partition with {@code --zookeeper}. The tool then writes the znodes directly, and
+   * the controller must react to those changes.
+   */
   private void reassignThroughZooKeeper() {
     String plan = plan("zookeeper", topic, 0, "[0,1]");
     session.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute --throttle 100000000" + plan);

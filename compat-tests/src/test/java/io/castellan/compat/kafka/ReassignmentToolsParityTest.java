@@ -85,7 +85,10 @@ class ReassignmentToolsParityTest {
         : cluster.startCastellan(id);
   }
 
-  /** Kills the last in-sync replica and runs an unclean election for the other one. */
+  /**
+   * Kills the last in-sync replica of a partition and runs an unclean election, which makes the
+   * out-of-sync replica the leader.
+   */
   private static void runUncleanElection(
       KafkaCliTranscriptRecorder session,
       MixedApacheCastellanKafkaCluster cluster,

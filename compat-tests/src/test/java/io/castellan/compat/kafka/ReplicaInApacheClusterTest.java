@@ -41,8 +41,8 @@ class ReplicaInApacheClusterTest {
           "auto.leader.rebalance.enable=false");
 
   /**
-   * Before protocol 2.7, followers truncate with OffsetForLeaderEpoch and leaders write the ISR to
-   * ZooKeeper themselves.
+   * Returns the Apache releases and inter-broker protocols to test. Before protocol 2.7, followers
+   * truncate with OffsetForLeaderEpoch and leaders write the ISR to ZooKeeper themselves.
    */
   static List<ApacheBrokers> apacheBrokers() {
     List<ApacheBrokers> all =

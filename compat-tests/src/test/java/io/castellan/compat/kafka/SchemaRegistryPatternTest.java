@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests applications that use Kafka as a schema registry does: a compacted partition is the only
  * store, and a group with a custom protocol elects the writer. The writer and the broker are killed
- * and a live writer is replaced, and no written entry may be lost. Runs only in the full matrix.
+ * and a live writer is replaced, and no written entry may be lost. Runs only with {@code
+ * castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -69,7 +70,7 @@ class SchemaRegistryPatternTest {
       server.kill();
       server = startServer();
       awaitEntries(1);
-      startWriter("a", 2); // the preferred writer
+      startWriter("a", 2); // takes over as writer, because the lowest name wins
       awaitEntries(2);
       String groups =
           testClient.run(ApacheCliTool.GROUPS, bootstrap, "--list").replaceAll("\\s+", " ");
@@ -95,7 +96,10 @@ class SchemaRegistryPatternTest {
     }
   }
 
-  /** Merges an entry into the map. A subject's latest number is its largest. */
+  /**
+   * Merges an entry of the form {@code subject number} into the map, keeping each subject's largest
+   * number, which is its latest.
+   */
   private static void mergeEntry(Map<String, Integer> latestBySubject, String entry) {
     String[] fields = entry.split(" ", 2);
     latestBySubject.merge(fields[0], Integer.parseInt(fields[1]), Math::max);

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills the broker while a share group reads committed records, starting from one hour ago. No
- * accepted record may be redelivered and no record may be lost.
+ * Kills the broker while a share group reads committed records, starting at the records from one
+ * hour ago. No accepted record may be redelivered and no record may be lost.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ShareGroupBrokerCrashTest {

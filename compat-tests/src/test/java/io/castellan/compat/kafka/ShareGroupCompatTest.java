@@ -33,8 +33,8 @@ class ShareGroupCompatTest {
   };
 
   /**
-   * The expected output, which {@link #apacheKafkaProducesSameTranscript} checks against Apache
-   * Kafka 4.4.0.
+   * The expected output, which the test with {@code castellan.matrix=full} also checks against
+   * Apache Kafka 4.4.0.
    */
   private static final String EXPECTED_TRANSCRIPT =
       """
@@ -64,7 +64,7 @@ class ShareGroupCompatTest {
   }
 
   @Test
-  void apacheKafkaProducesSameTranscript() throws Exception {
+  void expectedShareGroupTranscriptMatchesApacheKafka() throws Exception {
     if (CompatibilityMatrix.isFull()) {
       int port = PortAllocator.free();
       try (ServerProcess server =

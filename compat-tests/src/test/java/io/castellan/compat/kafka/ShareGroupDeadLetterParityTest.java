@@ -72,7 +72,7 @@ class ShareGroupDeadLetterParityTest {
   }
 
   @Test
-  void apacheKafkaProducesSameTranscript(@TempDir Path directory) {
+  void expectedDeadLetterTranscriptMatchesApacheKafka(@TempDir Path directory) {
     if (CompatibilityMatrix.isFull()) {
       try (ZkAndBrokerProcesses apache =
               ZkAndBrokerProcesses.kraft(

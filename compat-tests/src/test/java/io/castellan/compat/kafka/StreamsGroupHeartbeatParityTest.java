@@ -31,7 +31,7 @@ class StreamsGroupHeartbeatParityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  void responsesMatchKafka440() throws Exception {
+  void responsesMatchApacheKafka44() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempWorkspace workspace = new TempWorkspace("streams-heartbeats");
         ZkAndBrokerProcesses apache =

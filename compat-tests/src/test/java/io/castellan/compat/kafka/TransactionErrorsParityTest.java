@@ -25,7 +25,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the responses to transactional requests that are out of order, repeated, or sent with the
- * wrong producer id or epoch. They must match Apache Kafka 3.9.2, which the full matrix also runs.
+ * wrong producer id or epoch. They must match Apache Kafka 3.9.2; with {@code
+ * castellan.matrix=full}, the expected responses are also checked against that release.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class TransactionErrorsParityTest {

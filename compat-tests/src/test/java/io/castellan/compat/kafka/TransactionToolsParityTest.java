@@ -28,7 +28,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class TransactionToolsParityTest {
   private static final String TOKENS_EXCEPT_TIMESTAMPS = "(?<!\\S)(?!\\d{13})\\S+";
 
-  /** A transaction's duration is the column after its start time. */
+  /**
+   * Matches every token except timestamps and transaction durations. A duration is the column that
+   * follows a transaction's start time.
+   */
   private static final String TOKENS_EXCEPT_TIMESTAMPS_AND_DURATIONS =
       "(?<!\\d{13} )" + TOKENS_EXCEPT_TIMESTAMPS;
 
@@ -102,7 +105,7 @@ class TransactionToolsParityTest {
    * Features with a minimum version of 0 are reported only from ApiVersions v4 on (KAFKA-17011).
    */
   @Test
-  void featuresToolOf39ListsCastellanOnlyFeatures() {
+  void kafka39FeaturesToolListsFeaturesThatOnlyCastellanSupports() {
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_3_9_2)) {
       assertEquals(
           List.of(

@@ -27,7 +27,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the responses to valid and invalid requests in transaction protocol version 2 (KIP-890).
- * They must match Apache Kafka 4.4.0, which the full matrix also runs.
+ * They must match Apache Kafka 4.4.0; with {@code castellan.matrix=full}, the expected responses
+ * are also checked against that release.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class TransactionV2ParityTest {
@@ -70,7 +71,7 @@ class TransactionV2ParityTest {
           "an invalid regex: INVALID_REGULAR_EXPRESSION []");
 
   @Test
-  void responsesMatchKafka440() throws Exception {
+  void responsesMatchApacheKafka44() throws Exception {
     try (TempWorkspace workspace = new TempWorkspace("raised-epochs")) {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBrokerProcesses apache =

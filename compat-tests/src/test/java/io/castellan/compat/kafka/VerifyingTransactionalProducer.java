@@ -53,7 +53,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
         Map.of(
             "bootstrap.servers", bootstrap,
             "transactional.id", "counts-in-" + topic,
-            "transaction.timeout.ms", "10000", // some faults last longer
+            "transaction.timeout.ms", "10000", // some injected faults outlast this timeout
             "request.timeout.ms", "5000",
             "max.block.ms", "10000");
     while (!isDone()) {

@@ -35,7 +35,10 @@ class ZooKeeperQuorumLossTest {
           "offsets.topic.replication.factor=3",
           "controlled.shutdown.retry.backoff.ms=500");
 
-  /** Returns one layout in the default build and all of them in the full matrix. */
+  /**
+   * Returns every combination of implementations if {@code castellan.matrix=full} is set, and
+   * otherwise only Castellan for both ZooKeeper and the brokers.
+   */
   static List<ZkAndBrokerImplementationChoice> layouts() {
     return CompatibilityMatrix.isFull()
         ? List.of(ZkAndBrokerImplementationChoice.values())

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * so that clients try another server.
  */
 final class ZkClientPortListener implements AutoCloseable {
-  /** Decoding only queues requests, so the request gate need not pause after each one. */
+  /**
+   * Requests passed to the decoder at a time. Decoding only queues a request, so the backpressure
+   * handler does not need to check for a pause after each one.
+   */
   private static final int REQUESTS_PER_CHUNK = 32;
 
   private final int maxFrameBytes;

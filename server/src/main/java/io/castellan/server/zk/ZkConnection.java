@@ -214,8 +214,8 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   }
 
   /**
-   * Counts the connection if it is plaintext. Called on the first message, when the protocol is
-   * known.
+   * Records the connection in the plaintext connection metrics if the server offers TLS but the
+   * client does not use it. Called on the first message, when the protocol is known.
    */
   private void countIfPlaintext() {
     if (serverContext.tlsEnabled()
@@ -401,9 +401,9 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   }
 
   /**
-   * Closes the connection after the responses and watch events that the lane has already queued.
-   * The close is always a separate task, because the lane may be running on the event loop's
-   * thread.
+   * Closes the connection after writing the responses and watch events that the ensemble lane has
+   * already queued. The close is always a separate task, because the lane may be running on the
+   * event loop's thread.
    */
   @Override
   public void close() {

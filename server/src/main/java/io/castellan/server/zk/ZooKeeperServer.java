@@ -73,7 +73,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A ZooKeeper server, either standalone or a member of an ensemble. It opens the data directories,
  * replays the transaction log, and serves clients until it is closed. {@link #startComponents}
- * lists the phases of the start.
+ * lists the startup phases.
  *
  * <p>It may be started and closed by different threads, but not concurrently.
  */
@@ -107,7 +107,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private @Nullable ZkAuditLogger audit;
 
   /**
-   * The recovered data.
+   * The state recovered from the data directories at startup.
    *
    * @param committedLog the last transactions replayed; empty on a standalone server
    */
@@ -125,9 +125,9 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * The components that take a request from a client to the log and the tree.
+   * The components that take a request from a client to the transaction log and the data tree.
    *
-   * @param planners creates a transaction planner, given a role's session check
+   * @param planners creates a {@link ZkTxnPreparer} that uses the given role's session validator
    */
   private record Pipeline(
       ZkWritePipeline ensemble,
@@ -169,7 +169,10 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
   }
 
-  /** Runs the phases of the start. Each close stack closes in the reverse of this order. */
+  /**
+   * Runs the startup phases in order. Each {@link ResourceStack} later closes its components in
+   * reverse order.
+   */
   private void startComponents() throws IOException {
     openAudit();
     ZkSaslAuthenticator sasl = ZkSaslAuthenticator.open(config.auth());
@@ -241,7 +244,10 @@ public final class ZooKeeperServer implements AutoCloseable {
     return new Storage(directories, tree, committedLog);
   }
 
-  /** Creates the lanes without starting them. They close in reverse, which is pipeline order. */
+  /**
+   * Creates the lanes without starting them. They close in reverse order of creation, which is the
+   * order of the write pipeline: admin, ensemble, transaction log, snapshot.
+   */
   private Lanes createLanes() {
     Lane snapshot = newLane("zk-snapshot");
     Lane txnLog = newLane("zk-txnlog");
@@ -250,7 +256,10 @@ public final class ZooKeeperServer implements AutoCloseable {
     return new Lanes(snapshot, txnLog, ensemble, admin);
   }
 
-  /** Creates the pipeline in the standalone role, which a quorum peer replaces. */
+  /**
+   * Creates the write pipeline with the standalone role. In an ensemble, the quorum peer later
+   * replaces that role.
+   */
   private Pipeline createPipeline(Storage storage, Lanes lanes, ZkRequestLimits requestLimits) {
     SessionTracker sessions = new SessionTracker(config.sessions().tickTimeMs());
     ZkAclChecker acls =

@@ -152,7 +152,7 @@ class AdminServerTest {
       Id admin = new Id("digest", "admin:" + sha1("admin:secret"));
       client.setACL(
           "/",
-          Arrays.asList( // the client calls contains(null), which List.of rejects
+          Arrays.asList( // Apache's client calls contains(null), which List.of rejects
               new ACL(ZooDefs.Perms.ALL, admin),
               new ACL(ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE)),
           -1);
@@ -297,7 +297,7 @@ class AdminServerTest {
   void authenticatesWithIpScheme() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
-      // Apache's client calls contains(null) on the list
+      // Apache's client calls contains(null) on the ACL list, which List.of rejects.
       List<ACL> localAcl = new ArrayList<>();
       localAcl.add(new ACL(ZooDefs.Perms.ALL, new Id("ip", "127.0.0.1")));
       client.setACL("/", localAcl, -1);

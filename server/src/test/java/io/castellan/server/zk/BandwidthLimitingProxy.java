@@ -40,7 +40,7 @@ final class BandwidthLimitingProxy implements AutoCloseable {
     while (true) {
       Socket clientSocket = track(listener.accept());
       Socket targetSocket = track(new Socket());
-      // otherwise the socket buffer absorbs everything
+      // A small receive buffer keeps the kernel from absorbing the data that should be throttled.
       targetSocket.setReceiveBufferSize(CHUNK_BYTES);
       targetSocket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
       start(() -> clientSocket.getInputStream().transferTo(targetSocket.getOutputStream()));

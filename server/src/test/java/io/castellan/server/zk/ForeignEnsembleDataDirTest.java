@@ -23,10 +23,11 @@ class ForeignEnsembleDataDirTest {
   @TempDir Path directory;
 
   /**
-   * A server with the later epoch would win the next election and overwrite the ensemble's data.
+   * If it kept running, the server with the later epoch would win the next election and overwrite
+   * the ensemble's data.
    */
   @Test
-  void foreignDataWithLaterEpochStopsOnlyThatServer() throws Exception {
+  void serverWithForeignDataFromLaterEpochFailsWithoutAffectingEnsemble() throws Exception {
     createForeignData(3, 1);
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0).with("initLimit", "15").with("syncLimit", "10")) {

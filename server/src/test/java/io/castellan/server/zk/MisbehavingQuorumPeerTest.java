@@ -73,7 +73,7 @@ class MisbehavingQuorumPeerTest {
                 "server.1=a:1:2\ngroup.1=1\nweight.1=-1\nversion=7fffffffffffffff")) {
           peer.getOutputStream().write(vote(config));
         }
-        // a reply to the non-voter shows the votes were read
+        // Server 1 replies to a non-voter's vote, so a reply shows that it is reading the votes.
         peer.getInputStream().read();
         ensemble.start(2);
         ensemble.awaitLeader();

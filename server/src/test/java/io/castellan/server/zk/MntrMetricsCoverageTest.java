@@ -110,7 +110,8 @@ class MntrMetricsCoverageTest {
       Set<String> reported = new TreeSet<>(mntr(server).keySet());
       reported.removeAll(increased);
       reported.removeAll(NOT_EXERCISED);
-      reported.removeIf(name -> name.endsWith("_per_namespace")); // checked by kind below
+      // checked separately, by name suffix
+      reported.removeIf(name -> name.endsWith("_per_namespace"));
       assertEquals(
           Set.of(),
           unexercisedNamespaceMetrics(),
@@ -198,7 +199,8 @@ class MntrMetricsCoverageTest {
           "throttled_ops");
       Map<String, Double> before = mntr(server);
       while (notIncreased(before, mntr(server), "stale_replies", "stale_requests").size() > 0) {
-        // repeat until the server sees the disconnect with requests still queued
+        // Repeat until the server notices a disconnect while that client's requests are still
+        // queued.
         pipeline(server, false);
       }
       awaitIncrease(
@@ -255,7 +257,8 @@ class MntrMetricsCoverageTest {
             }
           },
           "unsuccessful_handshake",
-          "non_mtls_local_conn_count"); // counts the mntr connection
+          // the mntr connection is the local plaintext connection
+          "non_mtls_local_conn_count");
       assertIncreases(
           server,
           () -> {

@@ -23,8 +23,8 @@ class SlowLearnerTest {
   @TempDir Path directory;
 
   /**
-   * The sync takes about seven seconds, while initLimit and syncLimit together allow five seconds
-   * of silence.
+   * The sync takes about seven seconds, which is longer than the five seconds of silence that
+   * initLimit and syncLimit together allow.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -65,8 +65,8 @@ class SlowLearnerTest {
   }
 
   /**
-   * The leader cannot rely on a failed write, because its PINGs keep fitting in the socket buffers
-   * for many minutes.
+   * The leader cannot wait for a socket write to fail to detect the hung learner, because its PINGs
+   * keep fitting in the socket buffers for many minutes.
    */
   @Test
   void leaderStopsWaitingForLearnerThatHangsAfterNewLeader() throws Exception {

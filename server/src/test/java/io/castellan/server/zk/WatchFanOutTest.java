@@ -34,7 +34,10 @@ class WatchFanOutTest {
 
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The best round counts, because a stall caused by the server would occur in every round. */
+  /**
+   * The test passes if any round has no stall, because a stall caused by the server would occur in
+   * every round.
+   */
   private static final int ROUNDS = 4;
 
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();

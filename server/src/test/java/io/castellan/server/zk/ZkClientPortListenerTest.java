@@ -29,7 +29,10 @@ class ZkClientPortListenerTest {
     'Z', 'K', 'L', 'G', 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0
   };
 
-  /** The port may belong to a server that is still shutting down and writing to the same log. */
+  /**
+   * The port may belong to a server that is still shutting down and writing to the transaction log
+   * in this data directory.
+   */
   @Test
   void doesNotTouchTxnLogWhenPortIsInUse(@TempDir Path directory) throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
@@ -54,7 +57,10 @@ class ZkClientPortListenerTest {
         "a successful start should remove the empty log, or this test proves nothing");
   }
 
-  /** Clients then try the next server instead of waiting for this one to replay a large log. */
+  /**
+   * Closing the connection makes a client try the next server instead of waiting for this one to
+   * replay a large transaction log.
+   */
   @Test
   void closesConnectionsBeforeServingStarts() throws Exception {
     ZkClientPortConfig ports =

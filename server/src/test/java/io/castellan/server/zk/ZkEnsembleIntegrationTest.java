@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests an ensemble of Castellan servers over real sockets with the Apache ZooKeeper client. */
-// close() throws InterruptedException; each test sets the field
+// ZooKeeper.close() throws InterruptedException; each test initializes the ensemble field
 @SuppressWarnings({"try", "NullAway.Init"})
 class ZkEnsembleIntegrationTest {
   @TempDir Path directory;

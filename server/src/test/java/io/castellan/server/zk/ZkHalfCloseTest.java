@@ -64,12 +64,12 @@ class ZkHalfCloseTest {
   }
 
   /**
-   * Sends more requests than may be outstanding, with more response bytes than the socket buffers
-   * hold.
+   * The client sends more requests than a connection may have outstanding, and the responses are
+   * larger than the socket buffers.
    */
   @ParameterizedTest
   @EnumSource
-  void respondsToPipelinedWritesAndLargeReadsBeforePartialFrame(HalfClosingClient client)
+  void respondsToAllPipelinedRequestsWhenClientHalfClosesMidFrame(HalfClosingClient client)
       throws Exception {
     int creates = 2100;
     int reads = 8;
@@ -111,7 +111,7 @@ class ZkHalfCloseTest {
 
   @ParameterizedTest
   @EnumSource
-  void respondsToConnectRequestBeforeHalfClose(HalfClosingClient client) throws Exception {
+  void respondsToConnectRequestFollowedByHalfClose(HalfClosingClient client) throws Exception {
     ByteBuf response =
         Unpooled.wrappedBuffer(client.exchange(portFor(client), keys, connectRequest()));
     assertEquals(response.readableBytes() - Integer.BYTES, response.readInt());
@@ -120,7 +120,7 @@ class ZkHalfCloseTest {
 
   @ParameterizedTest
   @EnumSource
-  void respondsToFourLetterWordBeforeHalfClose(HalfClosingClient client) throws Exception {
+  void respondsToFourLetterWordFollowedByHalfClose(HalfClosingClient client) throws Exception {
     assertEquals("imok", text(client, portFor(client), "ruok\n"));
     assertTrue(text(client, portFor(client), "mntr\n").contains("zk_server_state\tstandalone\n"));
   }
@@ -128,7 +128,7 @@ class ZkHalfCloseTest {
   /** Sends more requests than the HTTP codec's pipelining limit. */
   @ParameterizedTest
   @EnumSource
-  void respondsToPipelinedHttpRequestsBeforePartialRequest(HalfClosingClient client)
+  void respondsToAllPipelinedHttpRequestsWhenClientHalfClosesMidRequest(HalfClosingClient client)
       throws Exception {
     String requests = "GET /commands/ruok HTTP/1.1\r\n\r\n".repeat(200) + "GET /comm";
     String responses = text(client, adminPort(), requests);

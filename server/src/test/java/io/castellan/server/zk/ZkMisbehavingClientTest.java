@@ -194,14 +194,15 @@ class ZkMisbehavingClientTest {
       try (RawZkClient client = server.rawClient()) {
         client.connect(0, new byte[16], 10_000);
         for (int xid = 1; xid <= 20; xid++) {
-          // only one large request is in flight at a time
+          // These requests succeed because only one of them is in flight at a time.
           client.send(xid, OpCode.SET_DATA, new SetData.Request("/", new byte[2000], -1)::write);
           assertEquals(0, client.receive().header().err());
         }
         client.send(21, OpCode.SET_DATA, new SetData.Request("/", new byte[6000], -1)::write);
         client.awaitClose();
       }
-      for (int i = 0; i < 3; i++) { // SASL requests bypass the request pipeline
+      for (int i = 0; i < 3; i++) {
+        // SASL requests bypass the request pipeline and must not stay counted
         try (RawZkClient client = server.rawClient()) {
           client.connect(0, new byte[16], 10_000);
           client.send(1, OpCode.SASL, new Sasl.Request(new byte[2000])::write);
@@ -220,7 +221,7 @@ class ZkMisbehavingClientTest {
   }
 
   @Test
-  void pipelinedReadsMayExceedUnreadOutputLimit() throws Exception {
+  void pipelinedLargeReadsDoNotTriggerUnreadOutputLimit() throws Exception {
     int times = 60;
     byte[] data = new byte[900_000];
     try (TestZkServer server = TestZkServer.start(directory);

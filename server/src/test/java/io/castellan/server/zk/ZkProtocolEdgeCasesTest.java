@@ -161,7 +161,7 @@ class ZkProtocolEdgeCasesTest {
       for (int i = 0; i < count; i++) {
         String path = root + "/n" + i;
         watcher.exists(
-            // the blocking call below waits for all of these
+            // the synchronous exists() below waits for these asynchronous calls
             path, true, (code, name, context, stat) -> {}, null);
         expected.add("NodeCreated " + path);
       }

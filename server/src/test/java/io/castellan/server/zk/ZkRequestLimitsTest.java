@@ -100,7 +100,7 @@ class ZkRequestLimitsTest {
     try (RawZkClient raw = server.rawClient()) {
       raw.connect(0, new byte[16], 4_000);
       for (int i = 1; i < ZkRequestLimits.DEFAULT.maxIdentities(); i++) {
-        // the ip id counts as one
+        // The loop starts at 1 because the connection's ip id also counts toward the limit.
         assertEquals(KeeperError.OK.code(), addAuth(raw, "user" + i));
       }
       assertEquals(KeeperError.OK.code(), addAuth(raw, "user1"));

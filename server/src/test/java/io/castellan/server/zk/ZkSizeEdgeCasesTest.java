@@ -105,7 +105,8 @@ class ZkSizeEdgeCasesTest {
       client.send(2, OpCode.SET_ACL, new SetAcl.Request("/acl", replacementAcl, 0)::write);
       assertEquals(0, client.receive().header().err());
     }
-    for (int start = 0; start < 2; start++) { // recovers from the log, then from a snapshot
+    for (int start = 0; start < 2; start++) {
+      // the first start recovers from the log, the second from a snapshot
       try (TestZkServer server = TestZkServer.start(directory);
           RawZkClient client = connect(server)) {
         assertEquals(replacementAcl, acl(client));

@@ -252,13 +252,13 @@ class ZooKeeperServerTest {
       Stat after = new Stat();
       assertArrayEquals(DATA, client.getData("/mine", false, after));
       assertEquals(before, after);
-      assertNotNull(client.exists("/eph", false), "its session has not expired");
+      assertNotNull(client.exists("/eph", false), "the ephemeral znode's session has not expired");
       assertEquals(session, raw.connect(session, password, 10_000).sessionId());
     }
   }
 
   @Test
-  void setWatchesRestoresWatchesOfOldClientAfterReconnect() throws Exception {
+  void setWatchesRestoresWatchesAfterLegacyClientReconnects() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper writer = server.client();
         RawZkClient first = server.rawClient();

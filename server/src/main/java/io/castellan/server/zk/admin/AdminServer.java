@@ -164,8 +164,9 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
   }
 
   /**
-   * Runs a command under the concurrency limit. With a hundred thousand watches, the response and
-   * the data it is built from each take megabytes.
+   * Runs a command with a large response, or responds with 503 if too many are already in flight.
+   * With a hundred thousand watches, the response and the data it is built from each take
+   * megabytes.
    */
   private void runLarge(HttpRequestContext call, AdminServerCommand command) {
     if (largeResponsesInFlight.incrementAndGet() > MAX_LARGE_RESPONSES_IN_FLIGHT) {
@@ -223,8 +224,8 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
     try {
       text = AdminServerJsonWriter.of(fields);
     } catch (UncheckedIOException e) {
-      // An exception that reached the lane would stop the server, which a read-only command must
-      // not do.
+      // An uncaught exception on the ensemble lane would stop the server, which a read-only command
+      // must not do.
       log.error("Failed to serialize the AdminServer response as JSON command={}", name, e);
       call.respond(INTERNAL_SERVER_ERROR, null, "");
       return;

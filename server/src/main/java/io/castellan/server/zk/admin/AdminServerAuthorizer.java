@@ -58,7 +58,7 @@ public final class AdminServerAuthorizer {
     if (scheme instanceof X509AuthScheme certificates && subject != null) {
       return certificates.identities(subject);
     }
-    // the ip scheme uses the client's address
+    // The ip scheme needs no credentials because it uses the client's address.
     boolean needsNoCredentials = parts[0].equals(IpAuthScheme.NAME);
     if (scheme == null || (credentials.length == 0 && !needsNoCredentials)) {
       return null;

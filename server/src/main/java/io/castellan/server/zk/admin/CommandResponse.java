@@ -29,7 +29,7 @@ record CommandResponse(
 
   /**
    * Runs a read-only query and returns its fields. An exception becomes an error response, because
-   * it would stop the server if it reached a lane.
+   * an uncaught exception on a lane would stop the server.
    */
   static CommandResponse fromQuery(Supplier<Map<String, @Nullable Object>> fields) {
     try {

@@ -42,7 +42,10 @@ final class FourLetterDumpFormatter {
     return text.toString();
   }
 
-  /** Only the leader expires global sessions, so a learner lists their timeouts instead. */
+  /**
+   * Appends the sessions of a follower or observer. Only the leader expires global sessions, so a
+   * learner lists their timeouts instead of their deadlines.
+   */
   private static void appendLearnerSessions(
       TextRelease release, StringBuilder text, ZkWritePipeline ensemble, Clock clock) {
     Map<Long, List<TrackedZkSession>> local = new TreeMap<>();

@@ -39,7 +39,7 @@ final class LegacyMntrFormatter {
       appendLine(text, "open_file_descriptor_count", unix.getOpenFileDescriptorCount());
       appendLine(text, "max_file_descriptor_count", unix.getMaxFileDescriptorCount());
     }
-    if (!release.isFrom(TextRelease.R3_5)) { // removed in 3.5
+    if (!release.isFrom(TextRelease.R3_5)) { // ZooKeeper 3.5 removed this metric
       appendLine(text, "fsync_threshold_exceed_count", context.metrics().log().slowFsyncCount());
     }
     return text.toString();

@@ -68,9 +68,9 @@ public record ZkAdminCommandContext(
   }
 
   /**
-   * Runs a read-only command in the same way as {@link #readOnLane}. If the command throws, the
-   * exception is logged and {@code onFailure} runs, because an exception that reached a lane would
-   * stop the process.
+   * Reads state on the ensemble lane and passes the result to a consumer on the background
+   * executor. Unlike {@link #readOnLane}, it logs an exception from either step and runs {@code
+   * onFailure}, because an uncaught exception on a lane would stop the process.
    */
   <T> void query(Supplier<T> onLane, Consumer<T> inBackground, Runnable onFailure) {
     lane()

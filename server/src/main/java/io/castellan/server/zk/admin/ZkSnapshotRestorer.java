@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * <p>The new zxid is the greater of the snapshot's zxid and this server's last zxid plus one. If
  * the zxid went backwards, the old transaction logs would be replayed over the new state.
  *
- * <p>Only one restore runs at a time. All other steps run on the background lane.
+ * <p>Only one restore runs at a time. Receiving and loading the upload run on the admin lane.
  */
 public final class ZkSnapshotRestorer {
   private static final Logger log = LoggerFactory.getLogger(ZkSnapshotRestorer.class);
@@ -102,7 +102,7 @@ public final class ZkSnapshotRestorer {
             });
   }
 
-  /** Deletes the uploaded file and reports the result. Runs on the background lane. */
+  /** Deletes the uploaded file and reports the result. Runs on the admin lane. */
   private void finish(RestoreResult result, Consumer<RestoreResult> outcome) {
     inProgress = false;
     try {
@@ -238,8 +238,8 @@ public final class ZkSnapshotRestorer {
           RestoreResult.failed("The snapshot is corrupt or truncated: " + e.getMessage()));
       return;
     }
-    // Timers run only on the lane's own thread, so an event loop that runs the lane inline never
-    // blocks on this disk write.
+    // Install the tree from a timer because timers run only on the lane's own thread. An ordinary
+    // task may run inline on an event loop, which must not block on the snapshot write.
     context
         .lane()
         .execute(

@@ -32,7 +32,7 @@ final class AuditLogLineBuilder {
     for (Id id : identities) {
       if (id.scheme().equals("ip")) {
         ip = id.id();
-      } else if (!id.scheme().equals("super")) { // not a user name
+      } else if (!id.scheme().equals("super")) { // the super id is not a user name
         names.append(nameOf(id)).append(',');
       }
     }

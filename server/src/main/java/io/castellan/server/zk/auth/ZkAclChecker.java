@@ -81,7 +81,7 @@ public record ZkAclChecker(boolean skipAcl, ZkAuthSchemeRegistry schemes) {
       return ResolvedAcl.rejected(KeeperError.MARSHALLING_ERROR);
     }
     List<Acl> resolved = new ArrayList<>();
-    // A TreeSet, because a client could choose entries whose hash codes collide.
+    // Use a TreeSet because a client could choose entries whose hash codes collide in a HashSet.
     Set<Acl> seen = new TreeSet<>(Acl.ORDER);
     long expansionBytes = 0;
     for (Acl entry : requested) {

@@ -38,7 +38,7 @@ public final class ZnodeAclDecisionCache {
     }
   }
 
-  /** Creates an empty cache in front of the given rules. */
+  /** Creates an empty cache in front of the given ACL checker. */
   public ZnodeAclDecisionCache(ZkAclChecker rules) {
     this.rules = rules;
   }

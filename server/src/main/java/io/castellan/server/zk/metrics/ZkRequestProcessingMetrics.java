@@ -81,10 +81,10 @@ public final class ZkRequestProcessingMetrics {
   }
 
   /**
-   * Records that the lane has drained its queue.
+   * Records that the ensemble lane has drained its queue.
    *
    * @param elapsedNanos the duration of the drain
-   * @param queued the number of tasks queued since
+   * @param queued the number of tasks now waiting in the queue
    */
   public void onDrained(long elapsedNanos, int queued) {
     prepMs.addMillis(elapsedNanos);

@@ -62,7 +62,7 @@ final class ConnectRequestHandler {
     }
     long zxid = ensemble.tree().lastZxid();
     if (request.lastZxidSeen() > zxid) {
-      // The client has seen newer state on another server and must not go back in time.
+      // The client has seen newer state on another server and must not read older state here.
       return "the client has seen zxid 0x"
           + Long.toHexString(request.lastZxidSeen())
           + ", but this server's last zxid is 0x"

@@ -19,8 +19,8 @@ public final class IdleConnectionReaper {
   private static final Logger log = LoggerFactory.getLogger(IdleConnectionReaper.class);
 
   /**
-   * Grace period beyond the session timeout, by which time a session that is idle on every server
-   * has expired.
+   * Extra ticks to wait after the session timeout. By then a session that is idle on every server
+   * has expired, which closes its connection.
    */
   private static final int GRACE_TICKS = 2;
 

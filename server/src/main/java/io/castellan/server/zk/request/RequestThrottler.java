@@ -107,7 +107,8 @@ final class RequestThrottler {
             && queued.waitedMs(nowNanos) > settings.maxWaitMs()
             && request.op() != OpCode.PING
             && request.op() != OpCode.CLOSE_SESSION
-            // its error may have to close the connection
+            // a request that is already rejected keeps its own error, which may close the
+            // connection
             && !(request.handler() instanceof ZkRejectedRequestHandler);
     if (overdue) {
       metrics.onThrottledOp();

@@ -106,7 +106,7 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
     }
   }
 
-  /** Enables audit logging of writes. Must be called before the first client connects. */
+  /** Enables audit logging of client writes. Must be called before the first client connects. */
   public void audit(ZkAuditLogger log) {
     audit = log;
   }

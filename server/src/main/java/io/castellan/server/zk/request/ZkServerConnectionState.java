@@ -313,7 +313,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
 
   private void write(ZkClientRequest request, TrackedZkSession currentSession) {
     if (request.op() == OpCode.CLOSE_SESSION && currentSession.isClosing()) {
-      // The session is already closing, which also closes this connection. Do not close it twice.
+      // The session is already closing, which also closes this connection, so do not propose a
+      // second closeSession.
       finish(request);
       request.reply().skip();
       return;
@@ -326,7 +327,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     if (currentSession.isLocal() && ZkWriteForwardingPolicy.createsEphemeral(request)) {
       ensemble.upgradeSession(currentSession);
     }
-    // captured now: the client may add ids before the commit
+    // Capture the ids now, because the client may authenticate more ids before the write is
+    // committed.
     List<Id> authIds = identities.all();
     ZkWriteRequest write =
         new ZkWriteRequest(
@@ -469,7 +471,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     }
   }
 
-  @SuppressWarnings("unchecked") // the same handler decoded the body
+  // the body was decoded by request.handler(), so its type matches
+  @SuppressWarnings("unchecked")
   private ZkResponseBody invokeHandler(ZkClientRequest request) {
     try {
       return ((ZkReadRequestHandler<Object>) request.handler()).handle(request.body(), this);
@@ -486,7 +489,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     }
   }
 
-  @SuppressWarnings("unchecked") // the same handler decoded the body
+  // the body was decoded by request.handler(), so its type matches
+  @SuppressWarnings("unchecked")
   private static ZkResponseBody invokeHandler(ZkClientRequest request, PreparedZkTxn planned) {
     return ((ZkWriteRequestHandler<Object>) request.handler())
         .buildResponse(request.body(), planned);
@@ -518,7 +522,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
     } else {
       request.reply().send(response);
     }
-    finish(request); // must be last: it may dispatch the next request
+    finish(request); // must be last because it may dispatch the next throttled request
   }
 
   private void finish(ZkClientRequest request) {
@@ -616,7 +620,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
                 + " string and ensembleAuthName session=0x{} client={}",
             sessionIdHex(),
             remoteAddress);
-        // Without a response the client tries its next server; AuthFailed would be fatal for it.
+        // Close without a response so that the client tries its next server. An AuthFailed response
+        // would be fatal for the client.
         abort();
       }
       case LIMIT_EXCEEDED ->
@@ -691,7 +696,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     sentFourLetterWord = true;
     stats.onReceived(0);
     clients.stats().onReceived();
-    clients.stats().onEventSent(); // the output counts only in the server's statistics
+    // the command's output counts as a sent packet only in the server-wide statistics
+    clients.stats().onEventSent();
   }
 
   public boolean sentFourLetterWord() {

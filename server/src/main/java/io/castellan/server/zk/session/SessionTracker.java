@@ -73,7 +73,7 @@ public final class SessionTracker {
 
   /**
    * Replaces all tracked sessions with the given ones, each with its full timeout and not closing.
-   * This undoes closes that a previous leader started but did not commit.
+   * This undoes any session close that a previous leader started but did not commit.
    *
    * @param timeoutsMs the session timeouts by session id
    */

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link DataTreeEditor} produces the next version.
  */
 public final class ImmutableDataTree {
-  /** The root path. This and the next three znodes exist in every tree and cannot be deleted. */
+  /**
+   * The root path. The root and the three system znodes {@link #ZOOKEEPER}, {@link #QUOTA} and
+   * {@link #CONFIG} exist in every tree and cannot be deleted.
+   */
   public static final String ROOT = "/";
 
   /** The parent of the server's system znodes. */

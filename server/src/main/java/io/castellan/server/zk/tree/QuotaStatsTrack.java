@@ -22,8 +22,8 @@ record QuotaStatsTrack(SortedMap<String, Long> amounts) {
   private static final long NONE = -1;
 
   /**
-   * Limit on the parsed length, because every write under a quota parses its znodes. All four
-   * values fit in less than half of it.
+   * Maximum number of bytes parsed from a quota znode, which is limited because every write under a
+   * quota parses that data. All four quota values fit in less than half of this limit.
    */
   private static final int MAX_BYTES = 512;
 

@@ -197,7 +197,9 @@ public final class WatchManager {
       for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
         int length = Math.max(slash, 1);
         if (!recursiveByLength.containsKey(length)) {
-          continue; // copying and hashing every ancestor would be quadratic in the depth
+          // no recursive watch has this path length; looking up every ancestor would be quadratic
+          // in the depth
+          continue;
         }
         String ancestorPath = path.substring(0, length);
         Object ancestorWatchers = dataWatches.get(ancestorPath);
@@ -264,7 +266,7 @@ public final class WatchManager {
     return childTable ? childWatches : dataWatches;
   }
 
-  @SuppressWarnings("unchecked") // a value is one watcher or a set of several
+  @SuppressWarnings("unchecked") // a table value is either one watcher or a set of watchers
   private static Set<ServerWatcher> watchers(Object entryValue) {
     return entryValue instanceof ServerWatcher one
         ? Collections.singleton(one)

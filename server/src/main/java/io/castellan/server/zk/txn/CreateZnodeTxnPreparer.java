@@ -96,8 +96,8 @@ final class CreateZnodeTxnPreparer {
       return ErrorTxn.of(KeeperError.QUOTA_EXCEEDED);
     }
     if (ttlMs != null && !mode.isTtl()) {
-      // Apache ZooKeeper accepts this negative TTL and then crashes when it applies the
-      // transaction.
+      // This is a non-TTL create with a negative TTL. Apache ZooKeeper accepts it and then crashes
+      // when it applies the transaction.
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
     int parentCversion = parent.cversion() + 1;

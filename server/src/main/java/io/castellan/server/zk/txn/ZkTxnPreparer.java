@@ -42,8 +42,8 @@ public final class ZkTxnPreparer {
   private static final Logger log = LoggerFactory.getLogger(ZkTxnPreparer.class);
 
   /**
-   * The number of znodes that a multi may visit to compute new quotas, beyond twice the size of the
-   * tree.
+   * A multi may visit twice the number of znodes in the tree, plus this many, to compute the usage
+   * of new quotas.
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
@@ -55,7 +55,7 @@ public final class ZkTxnPreparer {
   private ReconfigValidator reconfigValidator = ReconfigValidator.STANDALONE;
 
   /**
-   * Creates a planner.
+   * Creates a transaction preparer.
    *
    * @param rules checks permissions
    * @param sessions checks that sessions are alive
@@ -191,7 +191,7 @@ public final class ZkTxnPreparer {
     }
     for (Multi.Part part : parts) {
       if (JuteNullStringMarker.is(pathOf(part.op()))) {
-        // Apache ZooKeeper also fails before any check
+        // Apache ZooKeeper also fails a multi with a null path before it checks any operation.
         return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
       }
     }
@@ -246,8 +246,8 @@ public final class ZkTxnPreparer {
 
   private Txn closeSession(ZkTxnPrepareContext step) {
     List<String> paths = step.pending().ephemeralsOf(step.request().sessionId());
-    // Delete them here. If the transaction does not list the paths, applying it would consult only
-    // the applied tree and miss the ephemerals that are still outstanding.
+    // Delete the ephemerals here. If the transaction does not list their paths, applying it would
+    // consult only the applied tree and miss the ephemerals that are still outstanding.
     for (String path : paths) {
       step.edit().delete(path, step.zxid());
     }

@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks ACLs for the request that is being prepared. All operations of a multi share one cache and
- * one budget for the expansion of {@code auth}. Owned by the leader's ensemble lane.
+ * Checks ACLs for the request that is being prepared. All operations of a multi share one decision
+ * cache and one size limit for the entries that replace {@code auth} in their ACLs. Owned by the
+ * leader's ensemble lane.
  */
 final class ZkWriteAclChecker {
   private static final Logger log = LoggerFactory.getLogger(ZkWriteAclChecker.class);
@@ -49,7 +50,7 @@ final class ZkWriteAclChecker {
     return resolved;
   }
 
-  /** Resets the cache and the budget for the next request. */
+  /** Clears the decision cache and the count of expanded ACL bytes for the next request. */
   void reset() {
     cache.clear();
     expansionBytes = 0;

@@ -58,7 +58,7 @@ class ZkSessionLifecycleTest {
     var active = openSession();
     var idle = openSession();
     server.clock.advanceMs(TimeUnit.HOURS.toMillis(3));
-    server.runUntilIdle(); // resumes before the ping has been read
+    server.runUntilIdle(); // the server resumes before it has read any ping
     assertFalse(active.closed);
     active.ping();
     server.advanceTime(TIMEOUT_MS);
@@ -95,7 +95,8 @@ class ZkSessionLifecycleTest {
   void reconnectToClosingSessionReportsItExpired() {
     var first = openSession();
     first.send(1, OpCode.CLOSE_SESSION, writer -> {});
-    server.runEnsembleLane(); // prepared but not yet fsynced
+    // the closeSession transaction is prepared but not yet fsynced
+    server.runEnsembleLane();
     var second = server.connect().resume(first.session());
     server.runUntilIdle();
     assertEquals(0, second.session().sessionId());

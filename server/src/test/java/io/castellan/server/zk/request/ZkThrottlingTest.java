@@ -182,7 +182,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void closeSessionReleasedMidBatchDeletesOutstandingEphemeral() {
+  void closeSessionReleasedByThrottleDeletesEphemeralThatIsNotYetApplied() {
     DeterministicZkServer server =
         serverWithRequestThrottle(new ZooThrottle.Requests(2, true, true, false, 0));
     var other = openSession(server);
@@ -190,7 +190,8 @@ class ZkThrottlingTest {
     write(other, 1);
     leaving.send(1, OpCode.CREATE, new Create.Request("/e", null, Acl.OPEN, 1)::write);
     leaving.send(2, OpCode.CLOSE_SESSION, nothing -> {});
-    // the first response releases closeSession before the create is applied
+    // The response to the other client's write lets the throttle dispatch closeSession before the
+    // create is applied.
     server.runUntilIdle();
     assertTrue(leaving.closed);
     assertNull(server.ensemble.tree().image().find("/e"));

@@ -63,7 +63,7 @@ class ZnodeQuotaTrackerTest {
   }
 
   @Test
-  void parsesHardLimitsAfterCompatibilitySeparator() {
+  void parsesAndFormatsHardLimits() {
     create("/a", "12345");
     setQuota("/a", HARD);
     ZnodeQuotaUsage usage = ZnodeQuotaUsage.of(edit.image(), "/a/anything/below");

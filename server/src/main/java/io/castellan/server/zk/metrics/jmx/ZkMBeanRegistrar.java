@@ -18,7 +18,10 @@ import org.slf4j.LoggerFactory;
  * with the server's role and its client connections. Owned by the admin lane.
  */
 public final class ZkMBeanRegistrar implements AutoCloseable {
-  /** Shorter than the time that an attaching JMX client needs before its first query. */
+  /**
+   * Interval between checks for the platform MBean server. It is shorter than the time that an
+   * attaching JMX client needs before its first query.
+   */
   private static final long POLL_INTERVAL_MS = 200;
 
   /** The mode of a server that is in leader election and serves no clients. */

@@ -125,9 +125,9 @@ final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> 
   }
 
   /**
-   * The response. Each result is built only while it is written, so a queued response holds nothing
-   * but references into the tree. As in Apache ZooKeeper, an error is followed by the results so
-   * far.
+   * The multiRead response. Each result is built only while it is written, so a queued response
+   * holds nothing but references into the tree. As in Apache ZooKeeper, an error response still
+   * contains the results of the operations before the error.
    */
   private record Results(KeeperError error, List<Lookup> lookups) implements ZkResponseBody {
     @Override

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * vector or at a null path for a one-time watch. The watches before that point stay set.
  */
 final class SetWatchesHandler implements ZkReadRequestHandler<SetWatchesHandler.Request> {
-  /** The vectors of a request, in wire order. */
+  /** The path lists (Jute vectors) of a setWatches request, in wire order. */
   enum Vector {
     DATA,
     EXIST,
@@ -30,7 +30,7 @@ final class SetWatchesHandler implements ZkReadRequestHandler<SetWatchesHandler.
   /** The paths of one vector, or null for a null vector. */
   record Watches(Vector vector, @Nullable List<String> paths) {}
 
-  /** A request of either version. */
+  /** A decoded setWatches or setWatches2 request. */
   record Request(long relativeZxid, List<Watches> watches) {}
 
   /** The handler of setWatches. */

@@ -12,7 +12,10 @@ import java.util.List;
  * after {@code relativeZxid}, the event is sent immediately instead.
  */
 record WatchRestorer(ZkServerConnectionState client, long relativeZxid) {
-  /** The zxid of a missed event, which no current transaction triggers. */
+  /**
+   * The zxid sent with a missed event, because such an event is not triggered by a current
+   * transaction.
+   */
   private static final long NO_ZXID = -1;
 
   void watchData(List<String> paths) {
