@@ -62,7 +62,8 @@ public final class ClientQuotaValidator {
       Double limit = change.getValue();
       ClientQuotaType key = ClientQuotaType.fromConfigKey(name);
       if (limit == null) {
-        if (key != null) { // Apache Kafka would also remove SCRAM credentials here.
+        if (key != null) {
+          // Remove only quota keys. Apache Kafka removes any key here, even a SCRAM credential.
           config.remove(name);
         }
         continue;

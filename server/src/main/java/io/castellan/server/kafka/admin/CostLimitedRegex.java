@@ -24,7 +24,10 @@ public final class CostLimitedRegex {
 
   private final Pattern pattern;
 
-  /** Volatile because lanes share the pattern. Once it is set, matching is no longer attempted. */
+  /**
+   * Whether a match overflowed the stack, after which matching is no longer attempted. Volatile
+   * because lanes share the pattern.
+   */
   private volatile boolean stackOverflowed;
 
   private CostLimitedRegex(Pattern pattern) {
@@ -43,7 +46,7 @@ public final class CostLimitedRegex {
       compiled.matches("a");
       return compiled.stackOverflowed ? null : compiled;
     } catch (PatternSyntaxException | StackOverflowError e) {
-      // In case the limits miss a source of recursion.
+      // StackOverflowError is caught in case the limits above miss a source of recursion in RE2.
       return null;
     }
   }
@@ -52,7 +55,8 @@ public final class CostLimitedRegex {
   public boolean matches(String text) {
     try {
       return !stackOverflowed && pattern.matches(text);
-    } catch (StackOverflowError e) { // Safe to catch: the matcher's state is not reused.
+    } catch (StackOverflowError e) {
+      // The overflow is safe to catch, because the matcher's state is not reused.
       stackOverflowed = true;
       return false;
     }

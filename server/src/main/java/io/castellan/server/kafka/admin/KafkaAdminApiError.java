@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record KafkaAdminApiError(ErrorCode code, @Nullable String message) {
   /**
-   * A message may quote the request, and must fit in the protocol's 32,767 bytes in any encoding.
+   * The length at which a message is truncated. A message may quote the request, and must fit in a
+   * protocol string of 32,767 bytes whatever characters it contains.
    */
   private static final int MAX_MESSAGE_CHARS = 10_000;
 

@@ -21,7 +21,10 @@ public record ValidatedNewTopic(
   /** Selects the broker's default partition count or replication factor (KIP-464). */
   public static final int DEFAULT = -1;
 
-  /** A manual assignment may name brokers that do not exist, so their number does not bound it. */
+  /**
+   * The maximum number of replicas per partition in a manual assignment. The broker count is no
+   * bound, because the assignment may name brokers that do not exist.
+   */
   private static final int MAX_REPLICAS = 1000;
 
   /**
@@ -113,7 +116,8 @@ public record ValidatedNewTopic(
           "All partitions should have the same number of replicas");
     }
     for (List<Integer> replicas : assignments.values()) {
-      // Apache Kafka creates such a topic, although it can never have a leader.
+      // Apache Kafka accepts an empty replica list, although that partition can never have a
+      // leader.
       if (replicas.isEmpty()) {
         throw new InvalidAdminRequestException(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,

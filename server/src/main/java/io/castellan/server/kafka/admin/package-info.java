@@ -1,6 +1,7 @@
 /**
- * Validation for admin requests: topic names, replica placement, configs, quotas and features. The
- * checks are functions of the request and the cluster image, and the handlers do the rest.
+ * Validates admin requests: topic names, replica placement, configs, quotas and features.
+ * Validation depends only on the request and the cluster image; the request handlers carry out the
+ * change.
  *
  * <p>Error messages follow Apache Kafka's wording, because tools print them and scripts match on
  * them.

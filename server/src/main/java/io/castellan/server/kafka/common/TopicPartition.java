@@ -16,13 +16,13 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
   }
 
-  /** Avoids the generated record method, which is slow until the JIT has compiled it. */
+  /** Replaces the generated record method, which is slow until the JIT has compiled it. */
   @Override
   public int hashCode() {
     return 31 * topic.hashCode() + partition;
   }
 
-  /** Avoids the generated record method for the same reason as {@link #hashCode}. */
+  /** Replaces the generated record method, which is slow until the JIT has compiled it. */
   @Override
   public boolean equals(Object other) {
     return other instanceof TopicPartition that

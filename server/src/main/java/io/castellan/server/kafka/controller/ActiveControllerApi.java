@@ -35,8 +35,8 @@ public final class ActiveControllerApi {
   }
 
   /**
-   * Returns whether this broker is still the controller. If not, started changes may not have been
-   * written.
+   * Returns whether this broker is still the controller. If it is not, changes that the caller
+   * started may not have been written to ZooKeeper.
    */
   public boolean isActive() {
     return driver.isActive();

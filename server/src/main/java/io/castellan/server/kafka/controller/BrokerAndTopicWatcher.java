@@ -163,8 +163,8 @@ final class BrokerAndTopicWatcher {
   }
 
   /**
-   * Handles a missing state znode. Most likely the whole topic was removed; otherwise the state is
-   * recreated.
+   * Handles a missing partition state znode. Usually the whole topic was removed; if the topic
+   * still exists, the state znode is recreated.
    */
   void onStateMissing(TopicPartition topicPartition) {
     reader.topic(

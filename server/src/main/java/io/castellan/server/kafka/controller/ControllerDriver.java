@@ -66,7 +66,10 @@ public final class ControllerDriver
    */
   private final Set<WatchEvent> eventsDuringLoad = new LinkedHashSet<>();
 
-  /** The versions of written states that have not been passed to the state machine yet. */
+  /**
+   * The znode versions of partition states that were written but not yet reported to the state
+   * machine.
+   */
   private Map<TopicPartition, Integer> written = new LinkedHashMap<>();
 
   private boolean started;
@@ -168,8 +171,8 @@ public final class ControllerDriver
       return;
     }
     started = true;
-    // Issue these reads first, so that they overlap with the notifications below, which are slow
-    // with many topics.
+    // Issue these ZooKeeper reads first, so that they overlap with sending the initial state to the
+    // brokers, which is slow with many topics.
     watches.refreshTopics();
     adminWatches.start();
     ControllerOutput output = controller.start(initial.brokers, initial.topics, initial.deletions);
@@ -299,7 +302,8 @@ public final class ControllerDriver
             TOO_LARGE_RETRY_MS,
             () -> {
               if (!stopped) {
-                watches.refreshTopic(topic); // Retries the changes that are still pending.
+                // Rereading the topic retries the assignment changes that are still pending.
+                watches.refreshTopic(topic);
               }
             });
   }
@@ -383,8 +387,8 @@ public final class ControllerDriver
       failed.put(partition, error == ErrorCode.KAFKA_STORAGE_ERROR);
       // STALE_CONTROLLER_EPOCH only means that a state was resent after a failover.
       if (error != ErrorCode.NONE && error != ErrorCode.STALE_CONTROLLER_EPOCH) {
-        // Only a warning without a leader: a replica with an empty disk waits until it can follow
-        // one.
+        // Log only a warning if the partition has no leader, because a replica with an empty disk
+        // is expected to wait until there is a leader to follow.
         leaderAndIsrErrorLog.log(
             log,
             update.state().leader() < 0 ? Level.WARN : Level.ERROR,

@@ -49,7 +49,7 @@ public final class ControllerElector {
   private boolean elected;
   private boolean shuttingDown;
 
-  /** The epoch that this broker last ran for. */
+  /** The controller epoch that this broker tried to claim in its latest election attempt. */
   private int candidateEpoch = -1;
 
   /** The ID and session of the controller if it is another broker. */
@@ -125,7 +125,8 @@ public final class ControllerElector {
     if (controllerId != otherControllerId) {
       return;
     }
-    // Pass the session, because a healthy controller may be elected before the reads return.
+    // Delete only the dead controller's own znode, identified by its session, because a healthy
+    // controller may be elected before the reads return.
     deleteControllerZnodeIfOwnedBy(otherControllerSession, "broker " + controllerId + " is down");
   }
 
@@ -165,7 +166,8 @@ public final class ControllerElector {
           log.debug("Deletion of /controller finished result={}", removed.error());
           if (removed.error() == KeeperError.BAD_VERSION) {
             deleteControllerZnodeIfOwnedBy(
-                session, reason); // The epoch changed in between, possibly manually.
+                // The epoch znode changed since it was read, possibly by an operator.
+                session, reason);
           }
         });
   }
@@ -206,13 +208,15 @@ public final class ControllerElector {
             if (elected || (!result.isOk() && result.error() != KeeperError.NO_NODE)) {
               return;
             }
-            Integer epoch = // Null if the epoch znode, which does the fencing, was deleted.
+            // The epoch is null if /controller_epoch was deleted or cannot be parsed.
+            Integer epoch =
                 KafkaClusterZnodeReader.parseOrNull(
                     result, epochNode -> ControllerEpochZnode.decode(epochNode.data()));
             if (epoch != null && epoch == candidateEpoch) {
               becomeController(epoch, result.get().stat().version());
             } else {
-              // The epoch may belong to a controller elected since.
+              // The stored epoch may belong to a controller that was elected later, so force a new
+              // election.
               deleteControllerZnodeIfOwnedBy(
                   znodes.sessionId(),
                   "/controller_epoch is "

@@ -69,7 +69,7 @@ final class ControllerZkWriter {
     this.listener = listener;
   }
 
-  /** Starts all writes without waiting for each other. */
+  /** Starts all of the writes at once. No write waits for another to complete. */
   void write(List<ControllerZnodeWrite> writes) {
     List<ControllerZnodeWrite.SetState> states = new ArrayList<>();
     for (ControllerZnodeWrite write : writes) {
@@ -167,7 +167,7 @@ final class ControllerZkWriter {
             }
             listener.onStatesWritten(versions);
           } else if (result.error() == KeeperError.SESSION_EXPIRED) {
-            return; // The next controller takes over.
+            return; // The next controller makes these writes.
           } else if (sets.size() > 1) {
             sets.forEach(set -> setStates(List.of(set)));
           } else {
@@ -243,7 +243,8 @@ final class ControllerZkWriter {
         List.of(createPersistentOp(path)),
         result -> {
           if (result.error() != KeeperError.SESSION_EXPIRED) {
-            done.run(); // Any real error shows up when the child is created.
+            // Other errors are ignored here, because creating the child znode reports them.
+            done.run();
           }
         });
   }

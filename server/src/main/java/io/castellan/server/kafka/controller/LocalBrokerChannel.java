@@ -36,7 +36,10 @@ public final class LocalBrokerChannel {
   private final Executor lane;
   private final ArrayDeque<PendingUpdate> pendingUpdates = new ArrayDeque<>();
 
-  /** Results from the replicas' lanes. The controller lane is woken once per batch. */
+  /**
+   * The results that the local replicas report from their own lanes. The controller lane is woken
+   * once per batch.
+   */
   private final Queue<ReplicaResult> results = new ConcurrentLinkedQueue<>();
 
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
@@ -90,7 +93,10 @@ public final class LocalBrokerChannel {
     publish.accept(delta);
   }
 
-  /** Applies this broker's partition states in an output, then publishes its metadata change. */
+  /**
+   * Applies the output's LeaderAndIsr updates to this broker's replicas, then publishes the
+   * output's metadata change.
+   */
   void applyAndPublish(ControllerOutput output, ResponseListener listener) {
     List<LeaderAndIsrUpdate> localStates =
         output.leaderAndIsrUpdates().getOrDefault(brokerId, List.of());

@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The highest version of each API that another broker supports. Apache Kafka relies only on {@code
- * inter.broker.protocol.version}. Castellan also sends ApiVersions, so it works with older brokers
- * even if that config is not set.
+ * The highest version of each API that another broker supports. Apache Kafka chooses request
+ * versions from {@code inter.broker.protocol.version} alone. Castellan also sends ApiVersions, so
+ * it works with older brokers even if that config is not set.
  *
  * @param maxVersions the highest version by API; an absent API is not supported
  */

@@ -32,7 +32,10 @@ public record ControllerRpcVersions(
         other.usableVersion(ApiKey.CONTROLLED_SHUTDOWN, controlledShutdown));
   }
 
-  /** Counts the protocol versions reached, each of which introduced a new API version. */
+  /**
+   * Counts the thresholds that the inter-broker protocol version has reached. Each threshold
+   * introduced a new API version.
+   */
   private static int countReached(InterBrokerVersion version, String... thresholds) {
     int reached = 0;
     for (String threshold : thresholds) {

@@ -23,7 +23,7 @@ public final class InterBrokerChannelSecurity implements ChannelSecurityInitiali
   private final Codecs codecs;
 
   /**
-   * Creates the security config.
+   * Creates the initializer for outgoing connections.
    *
    * @param tls null for plaintext connections
    * @param login null if the listener does not use SASL

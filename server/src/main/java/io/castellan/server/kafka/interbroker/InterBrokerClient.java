@@ -67,7 +67,7 @@ public final class InterBrokerClient implements AutoCloseable {
    */
   public <Q extends Record, R extends Record> void send(
       ApiKey api, int version, Q request, Class<R> responseType, InterBrokerCallback<R> callback) {
-    @SuppressWarnings("unchecked") // A record's class is final.
+    @SuppressWarnings("unchecked") // The cast is safe, because a record's class is final.
     Class<Q> requestType = (Class<Q>) request.getClass();
     InterBrokerRequest<Q, R> pending =
         new InterBrokerRequest<>(
@@ -171,7 +171,10 @@ public final class InterBrokerClient implements AutoCloseable {
     }
   }
 
-  /** Handles the end of a connection, which fails its own in-flight requests. */
+  /**
+   * Handles a closed connection. The connection itself fails the requests that were in flight on
+   * it.
+   */
   void onClosed(InterBrokerConnection closedConnection) {
     if (connection == closedConnection) {
       connection = null;

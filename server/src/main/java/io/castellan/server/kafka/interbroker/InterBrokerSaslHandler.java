@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * pipeline. Writes are queued until then. Owned by the connection's event loop.
  */
 final class InterBrokerSaslHandler extends ChannelDuplexHandler {
-  /** Supported by every broker since 1.0, and not a flexible version. */
+  /**
+   * The SaslHandshake version to send. Every broker since 1.0 supports it, and it is not a flexible
+   * version.
+   */
   private static final short HANDSHAKE_VERSION = 1;
 
   private static final short AUTHENTICATE_VERSION = 0;

@@ -41,7 +41,10 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
    */
   static final String MIN_PROTOCOL_VERSION = "2.7-IV2";
 
-  /** The backoff before a change without a usable response is reported as lost. */
+  /**
+   * The backoff before a change without a usable response is reported to the leader as having an
+   * unknown outcome.
+   */
   private static final int RETRY_MS = 100;
 
   private static final int FIRST_VERSION_WITH_TOPIC_IDS = 2;
@@ -132,8 +135,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   }
 
   /**
-   * Maps an error code to a result. Errors that say nothing about the partition state count as lost
-   * responses.
+   * Maps an error code to a result. An error that says nothing about the partition state is
+   * reported as an unknown outcome, like a lost response.
    */
   private static AlterPartitionResult errorResult(ErrorCode error) {
     return error == ErrorCode.NOT_CONTROLLER
@@ -281,8 +284,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   }
 
   /**
-   * Finishes a request and sends the next. Lost changes are reported after a backoff, so that a
-   * failing controller is not flooded with retries.
+   * Finishes a request and sends the next. Changes without a usable response are reported after a
+   * backoff, so that a failing controller is not flooded with retries.
    */
   private void finishRequest(Map<TopicPartition, PendingChange> unanswered) {
     if (unanswered.isEmpty()) {

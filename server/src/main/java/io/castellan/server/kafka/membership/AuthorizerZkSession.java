@@ -71,8 +71,8 @@ public final class AuthorizerZkSession implements AutoCloseable {
   }
 
   /**
-   * Logs the result. An empty store is a warning, because a mistyped chroot is created like any
-   * other.
+   * Logs the result of loading the ACLs. Finding none is a warning, because a mistyped chroot is
+   * created automatically and then looks like one without ACLs.
    */
   private KafkaAclStore onLoaded() {
     int resources = store.snapshot().acls().size();

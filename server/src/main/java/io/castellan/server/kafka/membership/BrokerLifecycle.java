@@ -107,9 +107,9 @@ public final class BrokerLifecycle implements AutoCloseable {
    *
    * @param clientFactory creates clients for other brokers
    * @param lane the controller lane
-   * @param sessionFile stores the session's key, so that after a kill the next process can close
-   *     the session and register immediately; null to disable. The file is derived state: deleting
-   *     it only costs time.
+   * @param sessionFile stores the session's ID and password, so that after a kill the next process
+   *     can close the session and register immediately; null to disable. Deleting the file is safe
+   *     and only delays that registration.
    */
   public static BrokerLifecycle connect(
       BrokerMembershipConfig settings,
@@ -231,7 +231,8 @@ public final class BrokerLifecycle implements AutoCloseable {
           controllerClient.close();
         });
     if (zk.closeAndConfirm()) {
-      // Otherwise the next process closes the session, as after a kill.
+      // Clear the file only after a confirmed close. If it is kept, the next process closes the
+      // session, as it does after a kill.
       sessionFile.clear();
     }
   }

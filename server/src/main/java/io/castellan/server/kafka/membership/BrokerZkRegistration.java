@@ -34,7 +34,10 @@ final class BrokerZkRegistration {
   /** How often to check whether the broker ID has become free. */
   private static final int POLL_INTERVAL_MS = 250;
 
-  /** ZooKeeper's default tick time. Sessions expire on the next tick. */
+  /**
+   * ZooKeeper's default tick time, which is added to the wait because ZooKeeper expires sessions
+   * only once per tick.
+   */
   private static final int ZK_TICK_MS = 2_000;
 
   private final RetryingZkClient znodes;

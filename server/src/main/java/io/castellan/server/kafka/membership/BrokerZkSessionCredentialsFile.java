@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the ZooKeeper session's key, so that after a kill the next process can close that session
- * and register immediately. The file is derived state: without it, the next process waits for the
- * session to expire. I/O errors are therefore only logged, and the broker keeps running on a failed
- * or full disk.
+ * Stores the ID and password of the ZooKeeper session, so that after a kill the next process can
+ * close that session and register immediately. The file is optional: without it, the next process
+ * waits for the session to expire. I/O errors are therefore only logged, and the broker keeps
+ * running on a failed or full disk.
  */
 final class BrokerZkSessionCredentialsFile {
   private static final Logger log = LoggerFactory.getLogger(BrokerZkSessionCredentialsFile.class);
@@ -28,7 +28,7 @@ final class BrokerZkSessionCredentialsFile {
     this.file = path == null ? null : new CheckpointFile(path);
   }
 
-  /** Returns the key of a session that was not closed, or null. */
+  /** Returns the credentials of a previous session that was not closed, or null. */
   @Nullable ZkSessionCredentials read() {
     try {
       String line = file == null ? null : file.read();
@@ -46,7 +46,7 @@ final class BrokerZkSessionCredentialsFile {
     write(session.toLine());
   }
 
-  /** Clears the key after the session has been closed. */
+  /** Clears the stored credentials after the session has been closed. */
   void clear() {
     write("");
   }

@@ -74,13 +74,14 @@ final class ControlledShutdownRequester {
     return done;
   }
 
-  /** Makes one attempt. */
+  /** Makes one controlled shutdown attempt. */
   private void request() {
     if (metadataCache.image().brokers().size() < 2) {
       done.run(); // No other broker can take over.
       return;
     }
-    // If the whole cluster stops at once, there may be no controller left to respond.
+    // The attempt needs a timeout: if the whole cluster stops at once, there may be no controller
+    // left to respond.
     timeout = lane.schedule(Math.max(MIN_TIMEOUT_MS, backoffMs), () -> retry("request timed out"));
     int attempt = attemptsLeft;
     controllerClient.withController(

@@ -30,7 +30,11 @@ public final class ControllerClient {
   private volatile long brokerEpoch = -1;
   private volatile @Nullable ControllerLifecycle controllerLifecycle;
 
-  /** Creates a client that reports the id of a controller whose process has died. */
+  /**
+   * Creates the client.
+   *
+   * @param onControllerDown receives the ID of a remote controller whose process is down
+   */
   ControllerClient(
       BrokerMembershipConfig settings,
       InterBrokerClientFactory clientFactory,

@@ -115,7 +115,8 @@ public final class FinalizedFeatureAdmin {
                     delta.setFeatures(
                         new FinalizedFeatures(written.get().stat().version(), levels));
                     publish.accept(delta);
-                    // The client may describe the features right after the response.
+                    // Update the image before responding, because the client may describe the
+                    // features right after the response.
                     flushPublished.run();
                     done.accept(ErrorCode.NONE);
                   } else {

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
  * Tracks group configs and client metrics configs, which Apache Kafka supports only in KRaft mode.
  * Owned by the controller lane.
  *
- * <p>They do not use the regular change notifications, because an unknown entity type there
- * permanently blocks an Apache Kafka broker. Instead, a writer touches the type's parent znode,
- * which is watched, and all of its children are read again.
+ * <p>These configs do not use the regular change notifications, because a notification with an
+ * unknown entity type permanently blocks an Apache Kafka broker. Instead, a writer updates the
+ * entity type's parent znode, which is watched, and all of its children are read again.
  */
 final class GroupAndMetricsConfigWatcher {
   private static final Logger log = LoggerFactory.getLogger(GroupAndMetricsConfigWatcher.class);

@@ -57,7 +57,8 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
           new MisparsedZkChrootDetector()
               .clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
-    // A start that failed on a cluster ID mismatch leaves an unused cluster behind.
+    // A cluster under the literal chroot counts only if its ID matches the stored one, because a
+    // start that failed on a cluster ID mismatch leaves an unused cluster there.
     String stored = config.storedClusterId();
     if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
       return config;

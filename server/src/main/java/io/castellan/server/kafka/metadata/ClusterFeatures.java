@@ -20,9 +20,9 @@ public final class ClusterFeatures {
   public static final Map<String, Integer> MAX_LEVELS = Map.of(TRANSACTION_VERSION, 2);
 
   /**
-   * Apache Kafka 4.x features that are always enabled here, with their levels. They are reported to
-   * clients but not stored in ZooKeeper, because Apache Kafka brokers could then not join the
-   * cluster.
+   * Apache Kafka 4.x features that are always enabled in Castellan, with their levels. They are
+   * reported to clients but not stored in ZooKeeper, because storing them would prevent Apache
+   * Kafka brokers from joining the cluster.
    */
   public static final Map<String, Integer> FIXED_LEVELS =
       Map.of("group.version", 1, "share.version", 2, "streams.version", 1);

@@ -56,7 +56,7 @@ public final class BrokerPrometheusMetrics {
   /**
    * Returns the current metrics.
    *
-   * @param groups the report on the groups that this broker coordinates
+   * @param groups the snapshot of the groups that this broker coordinates
    */
   public String render(GroupMetricsSnapshot groups) {
     PrometheusTextWriter text = new PrometheusTextWriter();

@@ -38,7 +38,8 @@ final class ClientTelemetryExporter {
               .putIfAbsent(labelText.toString(), value);
         });
     for (String name : counters.keySet()) {
-      // A family has one type, and a gauge "x.total" has the name of a counter "x".
+      // A Prometheus metric family has one type, but a gauge "x.total" and a counter "x" are both
+      // exported as "x_total", so the gauge is renamed.
       Map<String, Double> clashing = gauges.remove(name);
       if (clashing != null) {
         clashing.forEach(

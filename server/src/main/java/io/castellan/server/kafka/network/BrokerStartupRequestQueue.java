@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * by the connection's event loop.
  */
 final class BrokerStartupRequestQueue {
-  /** Controller requests, and the requests that set up a connection. */
+  /**
+   * The APIs that are served before the broker is ready: controller requests and the requests that
+   * set up a connection.
+   */
   private static final Set<Short> ALLOWED_DURING_STARTUP =
       Set.copyOf(
           EnumSet.of(

@@ -6,7 +6,10 @@ import java.util.function.BiConsumer;
 
 /** Counts open connections by listener and client software. Thread-safe. */
 public final class ClientConnectionCounts {
-  /** Bounds the map, because clients choose their own software names. */
+  /**
+   * The maximum number of distinct keys. It is limited because clients choose their own software
+   * names.
+   */
   private static final int MAX_KEYS = 1_000;
 
   private static final ClientSoftwareNameAndVersion OTHERS =

@@ -66,13 +66,14 @@ public record ClientSoftwareNameAndVersion(String name, String version) {
       }
     }
     if (header.apiKey() != ApiKey.API_VERSIONS) {
-      // Newer clients always start with ApiVersions.
+      // Clients from Kafka 0.10 on start with ApiVersions, so this one is presumably older.
       return new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "~before-0.10");
     }
     return switch (header.apiVersion()) {
       case 1 -> new ClientSoftwareNameAndVersion(JAVA, "~0.11-1.1");
       case 2 -> new ClientSoftwareNameAndVersion(JAVA, "~2.0-2.3");
-      // Many libraries only ever send version 0.
+      // Many client libraries only ever send ApiVersions version 0, so it does not identify the
+      // library.
       default -> new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "~0.10");
     };
   }

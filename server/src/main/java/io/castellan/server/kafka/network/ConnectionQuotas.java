@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class ConnectionQuotas {
   private static final Logger log = LoggerFactory.getLogger(ConnectionQuotas.class);
 
-  /** After an idle period, this much time's worth of the rate may be used at once. */
+  /**
+   * The burst allowance: after an idle period, as many connections may be accepted at once as the
+   * creation rate allows in this time.
+   */
   private static final long BURST_MICROS = 1_000_000;
 
   /**

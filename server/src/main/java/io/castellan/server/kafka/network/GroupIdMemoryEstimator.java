@@ -17,7 +17,10 @@ import io.castellan.kafka.protocol.message.WriteShareGroupState;
  * broker builds a key from it for each partition, which the decoding limits do not account for.
  */
 final class GroupIdMemoryEstimator {
-  /** Below this number of entries, even the longest group ID is harmless. */
+  /**
+   * The number of request entries below which the copies of even the longest group ID take
+   * negligible memory.
+   */
   private static final int MIN_ENTRIES = 64;
 
   /** The group ID length that {@link KafkaRequestResourceLimits#BYTES_PER_ENTRY} already covers. */

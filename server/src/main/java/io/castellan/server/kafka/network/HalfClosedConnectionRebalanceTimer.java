@@ -23,7 +23,10 @@ import java.util.concurrent.TimeUnit;
  * coordinator's own response is then discarded. Owned by the connection's event loop.
  */
 final class HalfClosedConnectionRebalanceTimer {
-  /** Longer than an ordinary rebalance, including {@code group.initial.rebalance.delay.ms}. */
+  /**
+   * How long a request may stay pending after the client has half-closed the connection. It is
+   * longer than an ordinary rebalance, including {@code group.initial.rebalance.delay.ms}.
+   */
   static final long GRACE_MS = 10_000;
 
   private static final short ERROR = ErrorCode.REBALANCE_IN_PROGRESS.code();
@@ -33,8 +36,8 @@ final class HalfClosedConnectionRebalanceTimer {
   private final Codecs codecs;
 
   /**
-   * The most recent requests, which include all outstanding ones. A reply ignores a second
-   * response.
+   * The most recent JoinGroup and SyncGroup requests, which include all outstanding ones. Expiring
+   * a completed one is harmless, because a response slot ignores a second response.
    */
   private final ArrayDeque<DelayedRequest> recentRequests = new ArrayDeque<>(0);
 

@@ -18,7 +18,10 @@ public final class KafkaApiHandlerBinding<Q extends Record, R extends Record> {
   private final Class<Q> requestType;
   private final KafkaApiHandler<Q, R> handler;
 
-  /** Loaded on first use, to keep the start short. Threads that race store the same class. */
+  /**
+   * The response class, which is loaded on first use to keep startup short. A race is harmless,
+   * because every thread stores the same class.
+   */
   private @Nullable Class<R> responseType;
 
   KafkaApiHandlerBinding(Class<Q> requestType, KafkaApiHandler<Q, R> handler) {
@@ -64,7 +67,8 @@ public final class KafkaApiHandlerBinding<Q extends Record, R extends Record> {
     return type;
   }
 
-  @SuppressWarnings("unchecked") // a handler responds with the Response that is beside its Request
+  // A handler's response type is the Response record declared next to its Request record.
+  @SuppressWarnings("unchecked")
   private Class<R> loadResponseType() {
     String name = requestType.getName().replace(REQUEST_SUFFIX, "$Response");
     try {

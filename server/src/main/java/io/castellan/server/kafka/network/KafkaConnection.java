@@ -48,12 +48,16 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   static final int MAX_OUTSTANDING = 16;
 
   /**
-   * The higher limit for Produce requests. Their responses are small, and a lane needs fewer writes
-   * when it can batch more of them.
+   * The number of outstanding Produce requests at which reading pauses. It is higher than for other
+   * APIs, because Produce responses are small and a lane needs fewer writes when it can batch more
+   * requests.
    */
   private static final int MAX_OUTSTANDING_PRODUCE = 256;
 
-  /** The weight of a non-Produce request, where a Produce request weighs 1. */
+  /**
+   * How many Produce requests one request of any other API counts as against the limit on
+   * outstanding requests.
+   */
   private static final int NON_PRODUCE_WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
   /**
@@ -63,10 +67,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   static final long MAX_OUTSTANDING_BYTES = 16 << 20;
 
   /**
-   * Up to this many fetches that an append woke on the same event loop are completed before the
-   * Produce response, because consumers wait for the records and the producer only for an
-   * acknowledgement. Each one slightly delays the Produce response, so with more pending tasks that
-   * response is sent first.
+   * The maximum number of pending event loop tasks that run before a Produce response is sent. Such
+   * tasks complete the delayed fetches that the append woke, and they go first because consumers
+   * wait for the records and the producer only for an acknowledgement. Each task slightly delays
+   * the Produce response, so with more of them the response is sent first.
    */
   private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
 
@@ -84,7 +88,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final HalfClosedConnectionRebalanceTimer rebalanceTimeouts;
   private boolean inputDrained;
 
-  /** Null once the broker serves clients. */
+  /**
+   * The requests that arrived before the broker was ready, or null once the broker serves clients.
+   */
   private @Nullable BrokerStartupRequestQueue startupQueue;
 
   private @Nullable String lastClientId;
@@ -419,7 +425,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
     int tasksBefore = pendingTasks(ctx);
-    taskBatcher.end(); // May append records and wake delayed fetches.
+    // Running the batched tasks may append records and wake delayed fetches.
+    taskBatcher.end();
     requestTimeMeter.end();
     int tasks = pendingTasks(ctx);
     if (tasks > tasksBefore && tasks <= MAX_TASKS_BEFORE_RESPONSE) {

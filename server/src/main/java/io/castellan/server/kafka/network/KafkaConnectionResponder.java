@@ -91,8 +91,8 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
   }
 
   /**
-   * Encodes a response. One that turns out to be large is encoded again into memory that is
-   * accounted for.
+   * Encodes a response. If it turns out to be large, it is encoded again into buffers that count
+   * against the memory limit for large messages.
    */
   private OutboundFrame encode(R response) throws RequestLimitExceededException {
     ApiKey api = context.api();
@@ -100,8 +100,8 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
         || api == ApiKey.SHARE_FETCH
         || api == ApiKey.PRODUCE
         || KafkaRequestResourceLimits.isControlPlane(api)) {
-      // These responses report completed work or carry records, and their size is linear in the
-      // request size.
+      // These responses are exempt from the size limit: they report completed work or carry
+      // records, and their size is linear in the request size.
       return encode(response, allocator, Integer.MAX_VALUE);
     }
     KafkaRequestResourceLimits limits = KafkaRequestResourceLimits.get();

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxChanges how many resources one request may create or alter in ZooKeeper
  * @param maxNewPartitions how many partitions one request may create
  * @param maxResponseBytes the maximum size of a response, excluding records
- * @param maxHeldBytes the memory limit that applies separately to all large requests in flight, all
- *     large unread responses, and large group member metadata
+ * @param maxHeldBytes the limit on each of three totals: the memory of large requests in flight, of
+ *     large unread responses, and of large group member metadata
  */
 public record KafkaRequestResourceLimits(
     MessageDecodeLimits client,
@@ -40,11 +40,15 @@ public record KafkaRequestResourceLimits(
   private static final String MAX_NEW_PARTITIONS_PROPERTY = "castellan.request.max.new.partitions";
 
   /**
-   * Caps the default on large heaps, because handlers run on event loops and each entry takes time.
+   * The upper bound of the default entry limit on large heaps. It is needed because handlers run on
+   * event loops and each entry takes time.
    */
   private static final int MAX_DEFAULT_ENTRIES = 300_000;
 
-  /** Matches the number of records that a KRaft controller allows one request to change. */
+  /**
+   * The default number of resources that one request may change. It matches the number of records
+   * that a KRaft controller allows one request to change.
+   */
   private static final int DEFAULT_CHANGES = 10_000;
 
   /** Estimated heap size of one decoded entry, including its part of the response. */
@@ -53,7 +57,10 @@ public record KafkaRequestResourceLimits(
   /** Estimated heap size of a new partition, with a safety margin. */
   private static final int BYTES_PER_NEW_PARTITION = 8 << 10;
 
-  /** Heap that is set aside for everything else when the limit on new partitions is derived. */
+  /**
+   * The heap reserved for other uses, which is subtracted before the limit on new partitions is
+   * computed.
+   */
   private static final long RESERVED_BYTES = 64 << 20;
 
   private static volatile @Nullable KafkaRequestResourceLimits current;
@@ -163,8 +170,8 @@ public record KafkaRequestResourceLimits(
   }
 
   /**
-   * Returns the error message for a large request or response when others have used up the shared
-   * memory.
+   * Returns the error message for a large request or response that is rejected because other large
+   * messages have used up the shared memory.
    */
   String memoryExhaustedMessage(String messageKind) {
     return "Large "

@@ -9,9 +9,9 @@ import java.util.List;
  * of the read, so each can handle all of its tasks with one write. Owned by the connection's event
  * loop.
  *
- * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. It does
- * not when there are many tasks, which two threads finish sooner, or when the caller says that a
- * task may be slow.
+ * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. The
+ * lane's own thread runs them instead if there are many, because two threads then finish sooner, or
+ * if the caller says that a task may be slow.
  */
 public final class LaneTaskBatcher {
   /**
@@ -66,7 +66,8 @@ public final class LaneTaskBatcher {
     if (++pendingTasks >= MAX_PENDING_TASKS) {
       lanes.forEach(Lane::wake);
       lanes.clear();
-      pendingTasks = 1; // The rest of this read is not run inline.
+      // A non-zero count keeps the remaining tasks of this read from running inline.
+      pendingTasks = 1;
       runInline = false;
     }
   }

@@ -20,8 +20,8 @@ final class LargeMessageMemoryLimiter {
   private final AtomicLong requestBytes = new AtomicLong();
 
   /**
-   * This allocator's metric is the total size of the large responses not yet written to their
-   * sockets.
+   * Allocates the buffers of large responses, so its memory metric is the total size of those not
+   * yet written to their sockets.
    */
   private final UnpooledByteBufAllocator responseBuffers = new UnpooledByteBufAllocator(true);
 
@@ -46,9 +46,10 @@ final class LargeMessageMemoryLimiter {
   }
 
   /**
-   * Encodes a large response, which counts until its buffer is released.
+   * Encodes a large response, which counts against the memory limit until its buffer is released.
    *
-   * @param encoder applies the given size limit, or the lower one for repeated results
+   * @param encoder encodes the response within the given size limit, or within {@link
+   *     RequestContext#maxBytesWithRepeats} if that is lower
    * @throws RequestLimitExceededException if the response is too large, or other responses already
    *     hold too much memory
    */

@@ -11,7 +11,7 @@ import io.castellan.server.kafka.quota.ClientQuotaManager;
  * @param partialFrames limits the memory of partially received requests
  * @param clients counts connections by client software
  * @param advertisedChecker detects unreachable advertised listeners
- * @param startupGate holds back clients until the broker is ready
+ * @param startupGate delays client requests until the broker is ready
  */
 public record ListenerContext(
     ConnectionQuotas limits,

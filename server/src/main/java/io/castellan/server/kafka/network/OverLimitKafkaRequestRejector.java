@@ -23,7 +23,7 @@ final class OverLimitKafkaRequestRejector {
   private OverLimitKafkaRequestRejector() {}
 
   /**
-   * Logs the rejection and completes the reply.
+   * Logs the rejection, then sends an error response or closes the connection.
    *
    * @return whether the connection is closed
    */

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Apache Kafka bounds the queue in front of its request handler threads. Castellan has no such
  * queue: only records waiting for the disk can pile up, so those are counted until their buffers
- * are released. While the budget is exhausted, reading pauses on each connection that sends another
+ * are released. While a limit is reached, reading pauses on each connection that sends another
  * Produce request. Requests already read are still served, and consumers and followers are not
- * delayed by producers. Each connection can exceed the budget by at most one read.
+ * delayed by producers. Each connection can exceed the limits by at most one socket read.
  */
 public final class QueuedProduceRequestLimiter {
   private final int maxRequests;
@@ -22,7 +22,7 @@ public final class QueuedProduceRequestLimiter {
   private final ConcurrentLinkedQueue<Runnable> waiters = new ConcurrentLinkedQueue<>();
 
   /**
-   * Creates a budget.
+   * Creates the limiter.
    *
    * @param maxBytes 0 or less for no byte limit
    */
@@ -31,7 +31,7 @@ public final class QueuedProduceRequestLimiter {
     this.maxBytes = maxBytes <= 0 ? Long.MAX_VALUE : maxBytes;
   }
 
-  /** Returns a budget without limits. */
+  /** Returns a limiter that never pauses reading. */
   public static QueuedProduceRequestLimiter unbounded() {
     return new QueuedProduceRequestLimiter(Integer.MAX_VALUE, 0);
   }
@@ -39,7 +39,7 @@ public final class QueuedProduceRequestLimiter {
   /**
    * Counts a request until {@link #release}.
    *
-   * @return whether the budget is now exhausted
+   * @return whether the request limit or the byte limit has now been reached
    */
   boolean acquire(int requestBytes) {
     requests.incrementAndGet();
@@ -56,7 +56,7 @@ public final class QueuedProduceRequestLimiter {
     }
   }
 
-  /** Runs a task, on any thread, as soon as the budget is no longer exhausted. */
+  /** Runs a task, on any thread, as soon as the queued Produce requests are below both limits. */
   void whenAvailable(Runnable task) {
     waiters.add(task);
     // The last request may have been released before the task was queued.

@@ -53,7 +53,7 @@ public final class RequestContext {
    * Creates the context of a request that was read from a connection.
    *
    * @param frame the request bytes; this context takes ownership of them
-   * @param budget the budget that the frame counts against until it is released, or null
+   * @param budget the limiter that the frame counts against until it is released, or null
    */
   public RequestContext(
       RequestHeader header,
@@ -122,8 +122,9 @@ public final class RequestContext {
   }
 
   /**
-   * Returns whether the decoded request counts as held until its response. A delayed fetch keeps
-   * only its distinct, existing partitions.
+   * Returns whether a large decoded request counts against the shared memory limit until its
+   * response. Fetch is exempt because a delayed fetch keeps only its distinct, existing partitions,
+   * and control plane requests are exempt too.
    */
   private static boolean isRetainedUntilResponse(ApiKey api) {
     return api != ApiKey.FETCH && !KafkaRequestResourceLimits.isControlPlane(api);
@@ -145,7 +146,10 @@ public final class RequestContext {
         : Integer.MAX_VALUE;
   }
 
-  /** Returns the memory that the decoded request counts for in its connection's backlog. */
+  /**
+   * Returns the bytes that this request counts against its connection's limit on outstanding
+   * requests: the larger of its frame size and its decoded size.
+   */
   int weightBytes() {
     return (int) Math.min(Math.max(frameBytes, decodedBytes), Integer.MAX_VALUE);
   }
@@ -239,7 +243,8 @@ public final class RequestContext {
   public int recordQuotaUsage(ClientQuotaType key, double amount) {
     int waitMs = quotas.recordAndGetThrottleMs(key, principal().name(), clientId(), amount);
     if (waitMs > throttleMs) {
-      // Write only if higher: another thread may record usage for a different quota.
+      // Keep the longest throttle time, because another thread may record usage for a different
+      // quota.
       throttledBy = key;
       throttleMs = waitMs;
     }

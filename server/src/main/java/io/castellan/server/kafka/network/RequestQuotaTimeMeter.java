@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the event loop time that a connection uses for the {@code request_percentage} quota,
- * from the first request of a read until the read's data has been written. Active only if a request
- * quota is configured. Owned by the connection's event loop.
+ * from the first request of a socket read until the data of that read has been written. Active only
+ * if a request quota is configured. Owned by the connection's event loop.
  */
 final class RequestQuotaTimeMeter {
   private static final double NANOS_PER_PERCENT = TimeUnit.SECONDS.toNanos(1) / 100.0;

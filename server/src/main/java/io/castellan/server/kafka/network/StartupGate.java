@@ -3,7 +3,7 @@ package io.castellan.server.kafka.network;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Holds back client requests until the broker has cluster metadata, because its responses would be
+ * Delays client requests until the broker has cluster metadata, because its responses would be
  * wrong before then. Controller requests are served in the meantime. Thread-safe.
  */
 public final class StartupGate {

@@ -50,7 +50,10 @@ public final class ClientQuotaManager {
   /** Above this number of sensors, creating one triggers the eviction of idle ones. */
   private static final int EVICTION_THRESHOLD = 1024;
 
-  /** The shared client ID for clients that arrive after the sensor memory is exhausted. */
+  /**
+   * The client ID under which all new clients share one quota sensor once the memory limit for
+   * sensors is reached.
+   */
   static final String OTHER_CLIENTS = "<others>";
 
   /** Estimated heap size of a sensor, excluding its client ID. */
@@ -162,7 +165,7 @@ public final class ClientQuotaManager {
   }
 
   /**
-   * Returns the largest amount that a client can use at once without being throttled for certain.
+   * Returns the largest amount that a client can use at once; any more is certain to be throttled.
    */
   public long maxBurst(ClientQuotaType key, String user, String client) {
     ClientQuotaSnapshot current = rules;

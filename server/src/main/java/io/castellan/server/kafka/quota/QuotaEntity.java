@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record QuotaEntity(
     @Nullable String user, @Nullable String client, @Nullable String address) {
-  /** The name of the default entity, which covers all that have no quota of their own. */
+  /**
+   * The name of the default entity, whose quota applies to every user, client ID or address without
+   * a quota of its own.
+   */
   public static final String DEFAULT = "<default>";
 
   /** Returns the entity for a user, a client ID, or both. */

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A token bucket for controller mutation quotas (KIP-599). All accumulated tokens may be taken at
- * once, and the last request may overdraw the bucket, which throttles everyone who shares it.
+ * once, and the last request may overdraw the bucket, which throttles all clients that share it.
  * Thread-safe; the caller supplies the time.
  */
 final class TokenBucket {

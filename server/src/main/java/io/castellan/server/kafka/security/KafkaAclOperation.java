@@ -68,7 +68,8 @@ public enum KafkaAclOperation {
   }
 
   /**
-   * Returns the operation with this znode name, or null. Ignores case, which older tools varied.
+   * Returns the operation with this znode name, or null. Ignores case, because older tools
+   * capitalized the names differently.
    */
   public static @Nullable KafkaAclOperation fromZnodeName(String znodeName) {
     String requested = znodeName.toLowerCase(Locale.ROOT);

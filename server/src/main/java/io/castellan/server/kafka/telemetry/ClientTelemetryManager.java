@@ -32,7 +32,10 @@ import org.slf4j.LoggerFactory;
 public final class ClientTelemetryManager {
   private static final Logger log = LoggerFactory.getLogger(ClientTelemetryManager.class);
 
-  /** The same as Apache Kafka's cache size. The least recently seen clients are evicted. */
+  /**
+   * The maximum number of tracked clients, which matches Apache Kafka's cache size. The least
+   * recently seen clients are evicted.
+   */
   private static final int MAX_CLIENTS = 16_384;
 
   /** Clients are evicted in batches, so that not every new client causes a full scan. */
@@ -289,7 +292,8 @@ public final class ClientTelemetryManager {
           });
       return ErrorCode.NONE;
     } catch (StorageException nativeLibraryMissing) {
-      return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE; // Already logged where loading failed.
+      // The missing native compression library was already logged when it failed to load.
+      return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
     } catch (DecodeException | IOException malformed) {
       log.debug("Cannot decode metrics pushed by a client reason={}", malformed.getMessage());
       return ErrorCode.INVALID_RECORD;

@@ -27,7 +27,10 @@ final class OtlpMetricsDecoder {
     void accept(String name, Map<String, String> labels, Kind kind, double value);
   }
 
-  /** A point with more labels reaches the sink with one more than this; the rest are not read. */
+  /**
+   * The maximum number of labels per data point. If a point has more, only one extra label is read,
+   * so that the sink can detect the excess and drop the point.
+   */
   static final int MAX_LABELS = 32;
 
   private static final int TEMPORALITY_DELTA = 1;
@@ -91,8 +94,8 @@ final class OtlpMetricsDecoder {
   }
 
   /**
-   * Reads a sum in two passes, because the temporality follows the points and buffering them is
-   * avoided.
+   * Reads a sum in two passes, because its temporality is encoded after its data points and a
+   * single pass would have to buffer them.
    */
   private void readSum(String name, ProtobufReader sum) {
     ProtobufReader points = sum.duplicate();

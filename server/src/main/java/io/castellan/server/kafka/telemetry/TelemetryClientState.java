@@ -24,7 +24,10 @@ final class TelemetryClientState {
 
   /** Identifies one time series. Its labels are sorted by key. */
   record Series(String name, Map<String, String> labels) implements Comparable<Series> {
-    /** Keeps a hash table fast when a client chooses labels whose hash codes collide. */
+    /**
+     * Orders series, so that hash map lookups stay fast even when a client chooses labels whose
+     * hash codes collide.
+     */
     @Override
     public int compareTo(Series other) {
       int order = name.compareTo(other.name);

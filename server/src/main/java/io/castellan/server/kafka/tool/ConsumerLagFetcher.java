@@ -54,7 +54,7 @@ final class ConsumerLagFetcher {
   private Map<Integer, HostPort> known = new TreeMap<>();
 
   /**
-   * Creates the collector.
+   * Creates the fetcher.
    *
    * @param servers the bootstrap servers
    */
@@ -231,7 +231,8 @@ final class ConsumerLagFetcher {
               shareGroupLags.add(
                   new GroupLag(group, topicPartition, start, start + partition.lag()));
             } else if (version < SHARE_OFFSETS_VERSION_WITH_LAG && partition.startOffset() >= 0) {
-              // Count from the start offset, as for a consumer group's committed offset.
+              // This broker reports no lag, so compute it from the start offset, as from a consumer
+              // group's committed offset.
               committed
                   .computeIfAbsent(group, name -> new TreeMap<>())
                   .put(topicPartition, partition.startOffset());
@@ -282,7 +283,8 @@ final class ConsumerLagFetcher {
         String name = String.valueOf(topic.name());
         ErrorCode error = ErrorCode.forCode(topic.errorCode());
         if (error != ErrorCode.NONE && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-          recordError("topic " + name, error); // A deleted topic has no lag and is not an error.
+          // UNKNOWN_TOPIC_OR_PARTITION is ignored, because a deleted topic has no lag.
+          recordError("topic " + name, error);
         }
         for (Metadata.Response.Partition partition : topic.partitions()) {
           if (!wanted.getOrDefault(name, Set.of()).contains(partition.partitionIndex())) {

@@ -60,7 +60,8 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
     tool.setData("/controller_epoch", bytes("41"), -1, result -> raised.complete(result.error()));
     assertEquals(KeeperError.OK, raised.get(10, TimeUnit.SECONDS));
     assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    // The write is fenced. The broker still owns /controller, but must win a new epoch.
+    // The controller's write is fenced. The broker still owns /controller, but must win a new
+    // epoch.
     awaitImage(member, now -> leads(now, "t", 0));
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":42"));
   }
@@ -84,7 +85,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
 
   /** Old tools do not check that the assigned brokers exist. */
   @Test
-  void partitionAssignedToUnknownBrokerWaitsForIt() throws Exception {
+  void partitionAssignedOnlyToUnknownBrokerStartsWhenThatBrokerRegisters() throws Exception {
     BrokerLifecycle member = joinedMember("");
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[99,3],\"1\":[99],\"2\":[3]}}");
     awaitImage(member, now -> leads(now, "t", 0) && leads(now, "t", 2));
@@ -97,8 +98,8 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   /**
-   * Its port is closed by then, and each elected controller has to load the whole cluster state
-   * first.
+   * A broker that is shutting down has already closed its port, and each newly elected controller
+   * has to load the whole cluster state before it can act.
    */
   @Test
   void shuttingDownBrokerDoesNotRunForController() throws Exception {
@@ -139,7 +140,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       delete("/controller");
       for (int id = 10; id < 50; id++) {
-        // These register before, during and after the load.
+        // These brokers register before, during and after the new controller's initial load.
         put("/brokers/ids/" + id, registration(silent));
       }
       awaitImage(member, now -> now.brokers().size() == 41);
@@ -170,7 +171,8 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
     host.nextLeaderAndIsr();
     long before = member.controllerClient().brokerEpoch();
     zookeeper.expire(owner("/brokers/ids/3"));
-    // The re-elected controller resends the state, and both requests are pending.
+    // The re-elected controller resends the partition state, so two LeaderAndIsr requests are now
+    // pending.
     host.nextLeaderAndIsr();
     host.release();
     awaitImage(

@@ -142,7 +142,10 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     assertNull(block.get(10, TimeUnit.SECONDS));
   }
 
-  /** Tools cannot submit a new request while the znode exists. */
+  /**
+   * A corrupt request znode must be deleted, because tools cannot submit a new request while it
+   * exists.
+   */
   @Test
   void deletesCorruptReassignmentAndElectionZnodes() throws Exception {
     joinedMember("");

@@ -20,11 +20,11 @@ class MinIsrResolverTest {
   }
 
   /**
-   * With a higher value, a replica could wrongly be considered an eligible leader although the
-   * leader acknowledged writes alone.
+   * With a higher min.insync.replicas than the leader's own, the controller could wrongly treat a
+   * replica as an eligible leader although the leader acknowledged writes without it.
    */
   @Test
-  void usesSmallestValueDuringRollingChange() {
+  void usesSmallestMinIsrOfAnyReplicaDuringRollingConfigChange() {
     assertEquals(1, resolve(MIN_ISR_2, MIN_ISR_1));
     assertEquals(2, resolve(MIN_ISR_2, MIN_ISR_2));
     assertEquals(1, resolve());

@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A cluster member that has joined on Apache ZooKeeper as broker 0 with one PLAINTEXT listener. Its
- * replicas accept every controller request immediately.
+ * A {@code BrokerLifecycle} that has registered in Apache ZooKeeper as broker 0 with one PLAINTEXT
+ * listener. Its replicas accept every controller request immediately.
  */
 public final class RegisteredBrokerFixture implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 60;

@@ -76,8 +76,8 @@ class InterBrokerClientTest {
   }
 
   /**
-   * Otherwise the other broker would close the connection on a request whose outcome is then
-   * unknown.
+   * On a connection whose SASL session has expired, the other broker would close the connection at
+   * the next request, leaving that request's outcome unknown.
    */
   @Test
   void reconnectsBeforeSaslSessionExpires() throws Exception {

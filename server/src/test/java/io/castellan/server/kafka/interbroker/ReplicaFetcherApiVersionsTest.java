@@ -12,8 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaFetcherApiVersionsTest {
   /**
-   * The versions match Apache Kafka's from 0.11 on, the first release whose followers store records
-   * unchanged.
+   * The expected versions match Apache Kafka's from 0.11 on, the first release whose followers
+   * store records unchanged.
    */
   @ParameterizedTest
   @CsvSource({
@@ -42,7 +42,10 @@ class ReplicaFetcherApiVersionsTest {
         ReplicaFetcherApiVersions.of(InterBrokerVersion.of(protocol)));
   }
 
-  /** Without truncation, the leader's records would be appended after divergent local records. */
+  /**
+   * If the leader cannot report a diverging epoch, the follower would not truncate and would append
+   * the leader's records after its own divergent ones.
+   */
   @Test
   void rejectsLeaderThatCannotReportDivergingEpoch() {
     BrokerApiVersions old = new BrokerApiVersions(Map.of(ApiKey.FETCH, 11));

@@ -67,7 +67,7 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void dropsLastAclIfDeletedDuringSessionExpiry() throws Exception {
+  void dropsLastAclIfItWasDeletedBeforeNewSessionStarted() throws Exception {
     delete(path("first"));
     expireAndAwaitReload();
     assertEquals(Set.of(), protectedTopics());

@@ -61,7 +61,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void usesChroot() throws Exception {
+  void createsZnodesUnderConfiguredChroot() throws Exception {
     joinedMember("/kafka/a");
     assertEquals(KeeperError.OK, exists("/kafka/a/brokers/ids/3"));
     assertEquals(KeeperError.NO_NODE, exists("/brokers"));
@@ -258,7 +258,10 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
         e.toString());
   }
 
-  /** Models a killed Apache Kafka broker, which leaves no session key to close its session with. */
+  /**
+   * Models a killed Apache Kafka broker, which stores no session ID and password with which its
+   * successor could close the session.
+   */
   @Test
   void waitsForSessionOfKilledBrokerToExpire() throws Exception {
     BrokerLifecycle successor = newMember("");
@@ -282,7 +285,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void registersImmediatelyAfterKillUsingStoredSessionKey() throws Exception {
+  void registersImmediatelyAfterKillUsingStoredSessionCredentials() throws Exception {
     joinedMember("");
     Path session = dir.resolve("session");
     Path copy = dir.resolve("copy");
@@ -295,7 +298,8 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
             toolLane,
             copy);
     successor.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    members.get(0).close(); // Its session is already closed; keep it from reconnecting.
+    // The successor has closed the first broker's session; stop that broker from reconnecting.
+    members.get(0).close();
     successor
         .join(new RecordingPartitionHost(), () -> ENDPOINTS, () -> false)
         .get(10, TimeUnit.SECONDS);

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 class BrokerZkSessionCredentialsFileTest {
   @TempDir Path dir;
 
-  /** The file is in one of several log directories, whose failure must not stop the broker. */
+  /**
+   * The session file is in one of several log directories, and the failure of that directory must
+   * not stop the broker.
+   */
   @Test
   void toleratesDiskFailure() throws Exception {
     FaultyDisk disk = FaultyDisk.over(dir);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** Tests a broker whose ZooKeeper was restored from a backup, or denies it access to a znode. */
 class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   @Test
-  void appliesConfigChangeWithReusedSequenceNumber() throws Exception {
+  void appliesConfigChangeWhoseNotificationReusesSequenceNumberAfterRestore() throws Exception {
     BrokerLifecycle broker = joinedMember("");
     setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "2"));
     awaitImage(broker, image -> image.brokerConfig("3").containsValue("2"));
@@ -40,7 +40,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void loadsDelegationTokenWithReusedSequenceNumber() throws Exception {
+  void loadsDelegationTokenWhoseNotificationReusesSequenceNumberAfterRestore() throws Exception {
     ZkDelegationTokenStore store = joinedMember("").zkStores().tokenStore();
     store.loadAndWatch().get(10, TimeUnit.SECONDS);
     writeToken("before");
@@ -72,7 +72,10 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     assertTrue(joinedMember("").metadataCache().isController());
   }
 
-  /** Replaces a parent that has one notification with an empty one, and expires the session. */
+  /**
+   * Simulates a restore from backup: replaces a parent znode that has one notification with an
+   * empty one, which resets its sequence numbers, and expires the broker's session.
+   */
   private void resetSequence(String parent, String prefix) throws Exception {
     delete(prefix + "0000000000");
     delete(parent);

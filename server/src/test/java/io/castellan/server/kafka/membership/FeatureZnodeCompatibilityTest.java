@@ -37,7 +37,7 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void warnsWhenProtocolVersionIsNewerThanCluster() throws Exception {
+  void warnsWhenConfiguredProtocolVersionIsNewerThanClusterZnodeFormat() throws Exception {
     put("/feature", "{\"features\":{},\"version\":1,\"status\":1}");
     Logger logger = (Logger) LoggerFactory.getLogger(KafkaZnodeVersionSelector.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();

@@ -79,7 +79,7 @@ class ConnectionQuotasTest {
   }
 
   @Test
-  void delaysConnectionsBeyondOneSecondBurst() {
+  void delaysConnectionsThatExceedOneSecondOfCreationRate() {
     ConnectionQuotas limits = limits(NO_LIMIT, 10, Map.of(), null);
     ConnectionAcceptThrottle gate = limits.newListenerGate("A", () -> {});
     clock.advanceMs(60_000);

@@ -95,7 +95,7 @@ class KafkaConnectionTest {
   }
 
   @Test
-  void servesRequestsQueuedDuringStartupAfterHalfClose() {
+  void servesRequestQueuedDuringStartupEvenIfClientHalfClosedConnection() {
     sendSyncGroup();
     halfClose();
     assertTrue(connection.isOpen());

@@ -217,8 +217,8 @@ class KafkaWireFuzzTest implements FuzzTarget {
       Codecs codecs, Class<T> type, short version, Record message) {
     Codec<T> codec = codecs.of(type, version);
     List<Object> parts = new ArrayList<>();
-    // Only a frame can hold records. The ApiVersions frame is used because its header has a fixed
-    // size.
+    // Record batches can only be encoded into a frame. The message is wrapped as an ApiVersions
+    // response because that header has a fixed size.
     OutboundFrame.response(
             UnpooledByteBufAllocator.DEFAULT,
             ApiKey.API_VERSIONS,

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class LaneTaskBatcherTest {
   @Test
-  void runsTasksSubmittedDuringAndAfterRead() throws Exception {
+  void runsTasksSubmittedBothDuringAndAfterSocketRead() throws Exception {
     LaneTaskBatcher batcher = new LaneTaskBatcher();
     try (Lane first = lane("first");
         Lane second = lane("second")) {

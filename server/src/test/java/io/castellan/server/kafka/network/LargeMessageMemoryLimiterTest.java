@@ -51,7 +51,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void unreadResponsesShareBudgetUntilReleased() throws Exception {
+  void unreadLargeResponsesCountAgainstSharedMemoryLimitUntilReleased() throws Exception {
     assertFalse(
         assertThrows(RequestLimitExceededException.class, () -> response(4100)).isRetriable());
     OutboundFrame unread = response(3500);
@@ -62,7 +62,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void inFlightRequestsShareBudgetButSingleRequestIsAlwaysAdmitted() throws Exception {
+  void largeRequestsShareMemoryLimitButSingleRequestIsAlwaysAdmitted() throws Exception {
     limiter.reserveRequest(7_000_000, limits);
     assertTrue(
         assertThrows(

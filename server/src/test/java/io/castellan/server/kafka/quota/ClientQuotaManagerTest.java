@@ -103,7 +103,7 @@ class ClientQuotaManagerTest {
   }
 
   @Test
-  void hostQuotaAppliesToAddressesWithoutTheirOwn() throws Exception {
+  void hostNameQuotaAppliesToAddressWithoutIpQuota() throws Exception {
     String key = ClientQuotaType.CONNECTION_CREATION_RATE.key();
     InetAddress one = InetAddress.getByName("10.0.0.1");
     InetAddress other = InetAddress.getByName("10.0.0.2");

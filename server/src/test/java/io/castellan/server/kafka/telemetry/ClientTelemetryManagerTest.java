@@ -114,7 +114,7 @@ class ClientTelemetryManagerTest {
   }
 
   @Test
-  void rejectsEarlyMismatchedAndPostTerminationRequests() {
+  void rejectsRequestsThatAreTooEarlyHaveWrongSubscriptionIdOrFollowTermination() {
     subscribe("", "60000");
     int id = telemetry.getSubscription(CLIENT, JAVA).subscriptionId();
     assertEquals(

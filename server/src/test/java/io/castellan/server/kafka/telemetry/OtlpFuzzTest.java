@@ -78,10 +78,12 @@ class OtlpFuzzTest implements FuzzTarget {
     try {
       data = MetricsData.parseFrom(input);
     } catch (IOException stricter) {
-      // Google's parser also validates the fields that the broker skips.
+      // Google's parser may reject input that the broker accepts, because it also validates the
+      // fields that the broker skips.
       return true;
     }
-    // Compared in canonical form: clients write each field once, and in order.
+    // Compare on the re-serialized payload, which has each field once and in order, as real clients
+    // write it.
     assertEquals(points(data), read(data.toByteArray()));
     return true;
   }

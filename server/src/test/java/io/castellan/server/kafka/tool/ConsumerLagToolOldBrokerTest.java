@@ -58,7 +58,7 @@ class ConsumerLagToolOldBrokerTest {
   }
 
   @Test
-  void skipsOnlyShareGroupsWhenApiIsUnsupported() throws Exception {
+  void skipsOnlyShareGroupsWhenDescribeShareGroupOffsetsIsUnsupported() throws Exception {
     assertEquals(
         "1 GROUP TOPIC LAG/consumer t 3/castellan: lag unavailable for group a-share:"
             + " UNSUPPORTED_VERSION",

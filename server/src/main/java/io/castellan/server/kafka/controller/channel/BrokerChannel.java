@@ -75,7 +75,8 @@ final class BrokerChannel {
     return new BrokerLivenessProbe(
         client,
         lane,
-        startupGraceMs, // Bounded, because an unreachable broker should not stay leader.
+        // The grace period is finite, because an unreachable broker should not stay leader.
+        startupGraceMs,
         new BrokerLivenessProbe.LivenessListener() {
           @Override
           public void onDown() {
@@ -311,8 +312,8 @@ final class BrokerChannel {
   }
 
   /**
-   * Returns whether the request as a whole succeeded. If not, the broker has a new epoch or knows a
-   * newer controller, and ZooKeeper will report either.
+   * Returns whether the request as a whole succeeded. If it did not, the broker has a new epoch or
+   * knows a newer controller, and this controller learns of either from ZooKeeper.
    */
   private boolean checkTopLevelError(ApiKey api, ErrorCode error) {
     if (error != ErrorCode.NONE) {

@@ -14,7 +14,10 @@ import io.castellan.server.lane.Lane;
  * positive is as harmless as a session expiry, because epochs fence a broker that is still alive.
  */
 public final class BrokerLivenessProbe {
-  /** A single refusal may come from a broker that is just about to listen. */
+  /**
+   * The number of refused connections after which the broker is considered down. A single refusal
+   * may come from a broker that is just about to listen.
+   */
   private static final int REFUSAL_THRESHOLD = 2;
 
   private static final int RETRY_MS = 50;
@@ -25,7 +28,10 @@ public final class BrokerLivenessProbe {
     /** Called when the broker refuses connections. */
     void onDown();
 
-    /** Called when the broker responds again, as far as is known without having restarted. */
+    /**
+     * Called when a broker that was reported down responds again and is not known to have
+     * restarted.
+     */
     void onRecovered();
   }
 
@@ -97,7 +103,8 @@ public final class BrokerLivenessProbe {
 
           @Override
           public void onFailure(String reason) {
-            lane.execute(() -> scheduleProbe(SLOW_RETRY_MS)); // Other failures are inconclusive.
+            // Only a refused connection shows that the process is down.
+            lane.execute(() -> scheduleProbe(SLOW_RETRY_MS));
           }
         });
   }

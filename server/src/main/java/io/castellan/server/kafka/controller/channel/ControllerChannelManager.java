@@ -77,7 +77,10 @@ public final class ControllerChannelManager {
     }
   }
 
-  /** Recent Apache Kafka brokers register some time before they accept connections. */
+  /**
+   * How long a newly registered broker may refuse connections. Recent Apache Kafka brokers register
+   * some time before they accept connections.
+   */
   private static final int STARTUP_GRACE_MS = 5_000;
 
   private final Config config;

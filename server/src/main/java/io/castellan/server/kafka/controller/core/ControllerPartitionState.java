@@ -58,7 +58,10 @@ final class ControllerPartitionState {
   /** The requested leader election, or null. */
   @Nullable ElectionType requestedElection;
 
-  /** The triggers of the write in flight, or null if there is none or the leader requested it. */
+  /**
+   * The conditions that caused the write in flight, or null if there is no write or the leader
+   * requested it.
+   */
   @Nullable WriteTriggers pendingTriggers;
 
   /**
@@ -107,7 +110,7 @@ final class ControllerPartitionState {
   }
 
   /**
-   * Restores the triggers of a failed write.
+   * Restores the conditions that caused a failed write, so that the write is attempted again.
    *
    * @param retryImmediately whether the write is retried now; if not, a requested election is
    *     dropped, because its requester will already have its response

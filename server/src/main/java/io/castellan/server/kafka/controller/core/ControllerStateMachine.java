@@ -132,7 +132,8 @@ public final class ControllerStateMachine {
               (id, broker) -> {
                 BrokerImage current = brokers.get(id);
                 if (current == null || current.epoch() != broker.epoch()) {
-                  // A restarted broker counts as dead and new, because it lost its state.
+                  // A restarted broker is handled as a dead broker and then as a new one, because
+                  // it lost its in-memory state.
                   deadBrokers.add(id);
                 }
               });
@@ -173,7 +174,7 @@ public final class ControllerStateMachine {
         name,
         (topic, output) -> {
           if (topic.writeInFlight) {
-            // If the change came from elsewhere, the pending write fails and the znode is read
+            // If another client changed the znode, the write in flight fails and the znode is read
             // again.
             return;
           }
@@ -397,7 +398,8 @@ public final class ControllerStateMachine {
         output -> {
           context.topics.remove(name);
           deletions.onTopicDeleted(name);
-          // Already removed from the image, but this wakes callers that wait for the name.
+          // The topic is already gone from the image, but publishing the removal again wakes
+          // callers that wait to reuse its name.
           output.delta().removeTopic(name);
         });
   }

@@ -88,7 +88,10 @@ public final class ControllerToBrokerQueue {
     }
   }
 
-  /** A group of updates that may be sent in the standard order. */
+  /**
+   * A group of updates that can safely be sent in the order LeaderAndIsr, UpdateMetadata,
+   * StopReplica.
+   */
   private static final class Round {
     final Map<TopicPartition, LeaderAndIsrUpdate> leaderAndIsr = new LinkedHashMap<>();
     final Map<TopicPartition, LeaderAndIsrUpdate> unchangedStates = new LinkedHashMap<>();
@@ -97,15 +100,18 @@ public final class ControllerToBrokerQueue {
     final Map<TopicPartition, StopReplica> stopReplicas = new LinkedHashMap<>();
     boolean hasMetadataUpdate;
 
-    /** Set if the broker has no metadata yet. */
+    /** Whether UpdateMetadata must be sent first, because the broker has no metadata yet. */
     boolean metadataFirst;
 
-    /** Alternates with other requests so that unchanged states are not starved. */
+    /**
+     * Whether the next request resends unchanged states. Those requests alternate with the others
+     * so that they are not starved.
+     */
     boolean unchangedStatesDue;
 
     /**
-     * Set if the live brokers changed. A follower ignores a leader that it does not know to be
-     * live.
+     * Whether the live brokers changed and must be sent before LeaderAndIsr. A follower ignores a
+     * leader that it does not know to be live.
      */
     boolean brokersFirst;
   }

@@ -49,7 +49,8 @@ public final class ControllerToBrokerQueues {
     delta.removedTopics().forEach(topics::remove);
     delta.topics().values().forEach(this::addTopicUpdate);
     Map<Integer, BrokerImage> brokers = delta.brokers();
-    // After a failover, live brokers already have most of this state.
+    // When a controller has just been elected, the live brokers already have most of this state
+    // from the previous controller.
     boolean controllerStarting = liveBrokers.isEmpty();
     Set<Integer> newBrokers =
         brokers != null && !brokers.equals(liveBrokers)

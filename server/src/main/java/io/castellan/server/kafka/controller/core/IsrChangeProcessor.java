@@ -33,8 +33,8 @@ final class IsrChangeProcessor {
     ControllerPartitionState partition = context.find(request.topicPartition());
     PartitionStateZnode state = partition == null ? null : partition.state;
     if (topic != null && !topic.started) {
-      // The topic is waiting for its ID. An Apache Kafka leader would not retry after
-      // UNKNOWN_TOPIC_OR_PARTITION.
+      // The topic is waiting for its ID. Return NOT_CONTROLLER, because an Apache Kafka leader
+      // would not retry after UNKNOWN_TOPIC_OR_PARTITION.
       return new IsrChangeResult(ErrorCode.NOT_CONTROLLER, null, -1);
     }
     if (topic == null || partition == null || state == null || !context.isActive(topic)) {
@@ -44,7 +44,8 @@ final class IsrChangeProcessor {
       return null; // The pending write may remove the joining replica from the assignment.
     }
     if (partition.stateUnreadable) {
-      partition.stateUnreadable = false; // The leader retries later, which retries the write.
+      // The leader resends its request later, and the write is then attempted again.
+      partition.stateUnreadable = false;
       return new IsrChangeResult(ErrorCode.UNKNOWN_SERVER_ERROR, null, -1);
     }
     PartitionStateZnode proposed =

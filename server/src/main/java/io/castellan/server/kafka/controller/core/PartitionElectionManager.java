@@ -50,8 +50,8 @@ public final class PartitionElectionManager {
   /**
    * Returns the status of an election, before or after it is run.
    *
-   * @return {@code ELECTION_NOT_NEEDED} if the desired leader is in place; after an election,
-   *     clients get {@code NONE} for it
+   * @return {@code ELECTION_NOT_NEEDED} if the desired leader is in place; if the election put it
+   *     there, the caller reports {@code NONE} to the client
    */
   public ErrorCode electionStatus(ElectionType type, TopicPartition topicPartition) {
     ControllerPartitionState partition = context.find(topicPartition);

@@ -137,7 +137,7 @@ record PartitionLeaderElection(
         : state;
   }
 
-  /** Returns the result with the leader epoch that follows that of the current state. */
+  /** Returns {@code result} with a leader epoch one higher than that of {@code state}. */
   PartitionStateZnode withNextEpoch(PartitionStateZnode state, PartitionStateZnode result) {
     return new PartitionStateZnode(
         controllerEpoch,

@@ -92,12 +92,13 @@ final class PartitionStateMachine {
     partition.requestedElection = null;
     Set<Integer> dataLossSuspects = partition.dataLossSuspects;
     partition.dataLossSuspects = Set.of();
-    // Bump the epoch even if the leader stays. Otherwise followers could not distinguish its new
-    // records from those it lost, and would keep the lost ones.
+    // If the leader may have lost records, bump the leader epoch even if it stays leader. Otherwise
+    // followers could not distinguish its new records from those it lost, and would keep the lost
+    // ones.
     partition.needsEpochBump |= dataLossSuspects.contains(state.leader());
     int minIsr = context.minIsr(partition);
-    // Recompute the ELR with the current min ISR: if it was lowered, the ISR may have acknowledged
-    // more since.
+    // Recompute the eligible leader replicas with the current min.insync.replicas. If that value
+    // was lowered, the ISR may have acknowledged records that they lack.
     PartitionStateZnode withCurrentElr =
         state.withEligible(election.eligibleLeaderReplicas(state, state, minIsr, dataLossSuspects));
     PartitionStateZnode withoutSuspects =
@@ -197,10 +198,11 @@ final class PartitionStateMachine {
       return;
     }
     if (!found.state().equals(partition.pendingState)) {
-      // This is another writer's state, not this controller's write with a lost response.
+      // Another writer stored this state. If only the response to this controller's write had been
+      // lost, the states would be equal.
       partition.onWriteFailed(true);
-      // A leader that may have lost records must not start under its old epoch, so replicas are
-      // sent only the next one.
+      // A leader that may have lost records must not start under its old leader epoch, so skip
+      // LeaderAndIsr for this state and send only the next one.
       partition.changedByLeader = partition.dataLossSuspects.contains(found.state().leader());
     }
     applyStoredState(partition, found.state(), found.version(), output);
@@ -211,7 +213,8 @@ final class PartitionStateMachine {
       ControllerPartitionState partition,
       TopicZkSnapshot.VersionedState read,
       ControllerOutput output) {
-    // If a write is in flight, its version conflict will reveal the same state.
+    // If a write is in flight, ignore the notification: the write fails on a version conflict and
+    // the state is read then.
     if (partition.pendingState == null
         && partition.state != null
         && read.version() > partition.version) {

@@ -33,7 +33,10 @@ final class ReassignmentManager {
   private final ControllerContext context;
   private final TopicZnodeWriter topicWriter;
 
-  /** The reassignments requested through the znode, which is updated as they complete. */
+  /**
+   * The reassignments requested through {@code /admin/reassign_partitions}. That znode is rewritten
+   * as they complete.
+   */
   private final Map<TopicPartition, List<Integer>> znodeReassignments = new LinkedHashMap<>();
 
   ReassignmentManager(ControllerContext context, TopicZnodeWriter topicWriter) {
@@ -147,7 +150,8 @@ final class ReassignmentManager {
 
   /** Starts the reassignments listed in the znode and removes invalid ones from it. */
   void onReassignmentZnode(Map<TopicPartition, List<Integer>> targets, ControllerOutput output) {
-    // Delete an empty znode, because tools submit nothing while it exists.
+    // A reassignment znode without entries must be deleted, because tools cannot submit a
+    // reassignment while it exists.
     boolean changed = targets.isEmpty();
     for (var entry : targets.entrySet()) {
       if (znodeReassignments.putIfAbsent(entry.getKey(), entry.getValue()) != null) {

@@ -16,8 +16,8 @@ import javax.management.ObjectName;
  */
 public final class BrokerMBeanManager implements AutoCloseable {
   /**
-   * How often to check for an MBean server. An attaching client takes longer than this to send its
-   * first query.
+   * How often to check for an MBean server. A JMX client that attaches takes longer than this to
+   * send its first query.
    */
   private static final long SERVER_POLL_MS = 200;
 

@@ -11,7 +11,8 @@ import java.util.Set;
 
 /**
  * The MBeans of the groups that this broker coordinates: Apache Kafka's, plus a lag gauge per group
- * and topic that Apache Kafka lacks. Owned by the MBean lane; reports arrive on other threads.
+ * and topic that Apache Kafka lacks. Owned by the MBean lane; group snapshots arrive on other
+ * threads.
  */
 final class ConsumerGroupMBeans {
   private static final String MANAGER = "kafka.coordinator.group:type=GroupMetadataManager,name=";
@@ -21,12 +22,12 @@ final class ConsumerGroupMBeans {
   private static final long REFRESH_MS = 5_000;
 
   /**
-   * The refresh interval is at least this multiple of the time a report takes, which limits the
-   * cost with many groups.
+   * The refresh interval is at least this multiple of the time it takes to collect a group
+   * snapshot, which limits the cost with many groups.
    */
   private static final long REFRESH_BACKOFF_FACTOR = 50;
 
-  /** The latest report and the lags by MBean name. */
+  /** The latest group snapshot and the lags by MBean name. */
   private record Snapshot(GroupMetricsSnapshot report, Map<String, Long> lags) {}
 
   private final GroupMetricsSnapshot.Source source;
@@ -42,7 +43,7 @@ final class ConsumerGroupMBeans {
     this.refreshAtMs = clock.monotonicMs();
   }
 
-  /** Refreshes the report when it is due, and adds and removes the lag MBeans. */
+  /** Collects a new group snapshot when one is due, and adds and removes the lag MBeans. */
   void update(BrokerMBeanManager beans) {
     long nowMs = clock.monotonicMs();
     if (nowMs >= refreshAtMs) {

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * The MBeans of this broker's group and transaction coordinators. All suppliers must be
  * thread-safe.
  *
- * @param groups supplies reports on the groups
+ * @param groups supplies snapshots of the groups
  * @param groupCounts the offset and rebalance counters
  * @param groupLoads the load times of group coordinator partitions in milliseconds
  * @param transactionLoads the load times of transaction coordinator partitions in milliseconds

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The MBeans that report each quota entity's usage and throttle time. Owned by the MBean lane. */
 final class QuotaMBeans {
-  /** Written on the MBean lane and read by JMX threads. */
+  /** The latest usage of one quota entity. Written on the MBean lane and read by JMX threads. */
   private static final class Usage {
     volatile double perSecond;
     volatile double tokens;

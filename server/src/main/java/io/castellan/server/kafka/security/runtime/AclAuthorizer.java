@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class AclAuthorizer implements Authorizer {
   private static final Logger log = LoggerFactory.getLogger("kafka.authorizer.logger");
 
-  // Apache Kafka's wording, which existing log parsers and alerts match.
+  // The log format follows Apache Kafka's, which existing log parsers and alerts match.
   private static final String DETAILS =
       " Operation = {} from host = {} on resource = {}:LITERAL:{} for request = {}"
           + " with resourceRefCount = 1";
@@ -33,8 +33,8 @@ public final class AclAuthorizer implements Authorizer {
   }
 
   /**
-   * Sets the source of the ACLs. The table is empty until then, but no request is served before
-   * this is called.
+   * Sets the source of the ACLs. There are no ACLs until then, but no request is served before this
+   * is called.
    */
   public void setAclSource(Supplier<KafkaAclSnapshot> table) {
     aclTable = table;

@@ -171,16 +171,17 @@ public final class ListenerSecurityFactory {
   private static JaasSection loadJaasSection(
       String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
     JaasSection section = findSection(listener, mechanism, sasl);
-    if (mechanism.equals(GSSAPI)) { // no other mechanism runs its login modules
+    if (mechanism.equals(GSSAPI)) {
+      // Only GSSAPI runs its login modules, so only they need checking.
       checkLoginModules(section, System.getProperties());
     }
     return section;
   }
 
   /**
-   * Applies Apache Kafka's lists of login modules. A client that may alter configs can name any
-   * module in {@code sasl.jaas.config}, and the JNDI and LDAP ones load remote objects
-   * (CVE-2025-27819).
+   * Checks the section's login modules against Apache Kafka's allowed and disallowed lists. A
+   * client that may alter configs can name any module in {@code sasl.jaas.config}, and the JNDI and
+   * LDAP ones load remote objects (CVE-2025-27819).
    */
   static void checkLoginModules(JaasSection section, Properties system) {
     String allowed = system.getProperty(ALLOWED_MODULES);

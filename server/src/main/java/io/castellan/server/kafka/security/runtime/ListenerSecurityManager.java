@@ -131,7 +131,8 @@ public final class ListenerSecurityManager {
     try {
       updated = DynamicListenerConfig.of(staticConfig, dynamicConfig);
     } catch (ConfigException e) {
-      // If this throws too, the addresses were not the cause and startup fails.
+      // Retry without the dynamic listener addresses. If that throws too, the addresses were not
+      // the cause and startup fails.
       updated =
           DynamicListenerConfig.of(
               staticConfig, DynamicListenerConfig.withoutAddresses(dynamicConfig));

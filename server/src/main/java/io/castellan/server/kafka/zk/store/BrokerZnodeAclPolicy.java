@@ -8,14 +8,14 @@ import java.util.List;
 /**
  * Chooses the ZooKeeper ACLs of the znodes that the broker creates.
  *
- * @param secured the value of {@code zookeeper.set.acl}; if true, only the brokers' identity may
- *     write, and only it may read znodes with credentials
+ * @param secured the value of {@code zookeeper.set.acl}; if true, only the brokers may write the
+ *     znodes, and only they may read those that hold credentials
  */
 public record BrokerZnodeAclPolicy(boolean secured) {
   private static final List<String> SENSITIVE_PATHS =
       List.of("/config/users", "/config/brokers", "/delegation_token/tokens");
 
-  /** Stays open because Kafka 0.8 consumers write their offsets here. */
+  /** The znode that keeps an open ACL, because Kafka 0.8 consumers write their offsets under it. */
   private static final String CONSUMERS_PATH = "/consumers";
 
   private static final List<Acl> WORLD_READABLE =

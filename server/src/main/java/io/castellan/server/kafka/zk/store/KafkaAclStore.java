@@ -50,7 +50,7 @@ public final class KafkaAclStore {
       List.of(
           AclChangeNotificationZnode.LITERAL_PARENT, AclChangeNotificationZnode.EXTENDED_PARENT);
 
-  /** Substituted for ACLs that have never been read successfully. */
+  /** The entries that stand in for a resource's ACLs if those have never been read successfully. */
   private static final Set<KafkaAclEntry> DENY_ALL =
       Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, false));
 
@@ -175,7 +175,8 @@ public final class KafkaAclStore {
       return;
     }
     loading = null;
-    // Deleting the last ACL leaves a change notification behind; losing the data does not.
+    // Deleting the last ACL leaves a change notification behind, so finding neither ACLs nor
+    // notifications means that ZooKeeper may have lost its data.
     if (loaded.isEmpty() && !acls.isEmpty() && lastSequences.isEmpty()) {
       log.error(
           "All ACLs are missing from ZooKeeper, which may have lost its data. The cached ACLs stay"
@@ -226,9 +227,9 @@ public final class KafkaAclStore {
   }
 
   /**
-   * Abandons a load whose listing failed. A partial result could open up the missing resources, so
-   * the previous ACLs stay in force, and a broker without any does not start. After a session
-   * expiry, the next session reloads.
+   * Abandons a load whose listing failed. A partial result could leave the missing resources
+   * unprotected, so the previous ACLs stay in force, and a failed initial load fails startup. After
+   * a session expiry, the next session reloads.
    */
   private void onListFailure(String path, KeeperError error) {
     loading = null;

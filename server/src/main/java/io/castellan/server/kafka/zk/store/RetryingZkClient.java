@@ -150,8 +150,8 @@ public final class RetryingZkClient {
             }
             done.run();
           } else {
-            // A server before 3.6 closes the connection on a multi-read, which also fails other
-            // requests in flight.
+            // Only UNIMPLEMENTED disables multi-read. A server before 3.6 closes the connection on
+            // a multi-read, which also fails other requests in flight.
             multiReadSupported &= results.error() != KeeperError.UNIMPLEMENTED;
             readIndividually(part, pathOf, action, done);
           }
@@ -198,7 +198,8 @@ public final class RetryingZkClient {
               CreateMode.PERSISTENT,
               created -> {
                 if (created.error() == KeeperError.NODE_EXISTS) {
-                  put(path, data, done); // It was created concurrently.
+                  // Another client created the znode in the meantime.
+                  put(path, data, done);
                 } else {
                   done.accept(created.error());
                 }

@@ -103,7 +103,7 @@ public final class ZkDelegationTokenStore {
         result -> {
           if (!result.isOk()) {
             if (result.error() != KeeperError.SESSION_EXPIRED) {
-              // After an expiry, the next session loads them.
+              // A session expiry is not logged, because the next session loads the tokens.
               log.error("Failed to load delegation tokens from ZooKeeper error={}", result.error());
             }
             done.run();

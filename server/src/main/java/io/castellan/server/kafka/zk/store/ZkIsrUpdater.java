@@ -97,7 +97,7 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
           if (state.leaderEpoch() != change.leaderEpoch()) {
             callback.accept(new AlterPartitionResult.Rejected(ErrorCode.FENCED_LEADER_EPOCH));
           } else if (state.isr().equals(change.isr())) {
-            // An earlier attempt wrote it, but its response was lost.
+            // An earlier attempt already wrote this ISR, but its response was lost.
             scheduleNotification(topicPartition);
             callback.accept(written(state, version));
           } else if (version != change.partitionEpoch()) {

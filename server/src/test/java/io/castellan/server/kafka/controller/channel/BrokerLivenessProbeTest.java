@@ -97,7 +97,7 @@ class BrokerLivenessProbeTest {
   }
 
   @Test
-  void waitsForStartupGracePeriod() throws Exception {
+  void doesNotReportBrokerDownDuringStartupGracePeriod() throws Exception {
     long startNanos = System.nanoTime();
     InterBrokerClient unreachable = newClient(FreePorts.free());
     lane.execute(() -> new BrokerLivenessProbe(unreachable, lane, 700, new RecordingListener()));

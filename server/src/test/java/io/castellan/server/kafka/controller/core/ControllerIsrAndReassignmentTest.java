@@ -135,9 +135,12 @@ final class ControllerIsrAndReassignmentTest {
     assertEquals(List.of(new StopReplica(2, T0, 6, false)), lastOutput.stopReplicas());
   }
 
-  /** A leader older than 3.3 would otherwise not change its ISR again within its leader epoch. */
+  /**
+   * Without a new leader epoch, an Apache Kafka leader older than 3.3 would not change its ISR
+   * again after a rejection.
+   */
   @Test
-  void bumpsLeaderEpochWhenRejectingIsrChangeOfOldLeader() {
+  void bumpsLeaderEpochWhenRejectingIsrChangeFromLegacyLeader() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     controller.onControlledShutdown(2);
     IsrChangeRequest request =
@@ -310,14 +313,18 @@ final class ControllerIsrAndReassignmentTest {
         lastOutput.stopReplicas());
   }
 
-  /** Otherwise every ISR change of the partition would wait forever for the assignment write. */
+  /**
+   * If the oversized reassignment stayed pending, every ISR change of the partition would wait
+   * forever for the assignment write.
+   */
   @Test
   void dropsReassignmentThatExceedsZnodeSizeLimit() {
     start(brokers(1, 2, 3), List.of(1, 2), state(1, 5, 1, 2));
     controller.onReassignmentZnode(Map.of(T0, List.of(3, 2)));
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
-    // Removes broker 3, so leadership is frozen meanwhile.
+    // The cancellation removes broker 3, so the leader and ISR must not change until the assignment
+    // is written.
     controller.onReassignment(T0, null);
     assertTrue(controller.onBrokersChanged(brokers(2, 3)).writes().isEmpty());
     assertNull(requestIsrChange(1, 6, 13, 1));
@@ -471,7 +478,10 @@ final class ControllerIsrAndReassignmentTest {
         lastOutput.writes());
   }
 
-  /** Otherwise the next controller would not know about the first reassignment. */
+  /**
+   * If the second write dropped the first reassignment from the topic's znode, the next controller
+   * would not know about it.
+   */
   @Test
   void secondAssignmentWritePreservesFirstReassignment() {
     Assignment one = Assignment.of(List.of(1));
@@ -535,8 +545,8 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   /**
-   * If it were marked as new, a replica with an empty disk would create a log and make the others
-   * truncate theirs.
+   * If an ISR member with an empty disk were marked as new, it would create an empty log and make
+   * the other replicas truncate theirs.
    */
   @Test
   void addedReplicaIsNotMarkedNewOnceItIsInIsr() {

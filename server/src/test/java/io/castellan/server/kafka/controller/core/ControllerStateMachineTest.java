@@ -273,7 +273,9 @@ final class ControllerStateMachineTest {
     assertEquals(List.of(), output.skippedLeaderCandidates());
   }
 
-  /** The previous controller may have stopped before it acted on the flag. */
+  /**
+   * The previous controller may have stopped before it acted on a broker's possible-data-loss flag.
+   */
   @Test
   void newControllerActsOnPossibleDataLossFlag() {
     minIsr = 2;
@@ -373,7 +375,7 @@ final class ControllerStateMachineTest {
    * LeaderAndIsr request.
    */
   @Test
-  void sendsNewBrokerPartitionsThatHaveAPendingElection() {
+  void includesPartitionsWithPendingElectionInFirstLeaderAndIsrToNewBroker() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     ControllerOutput output = applyToImage(controller.onBrokersChanged(brokers(1, 2)));
     assertEquals(
@@ -469,7 +471,10 @@ final class ControllerStateMachineTest {
         applyToImage(controller.onReplicaDeleted(3, T0, true)).writes());
   }
 
-  /** Otherwise replicas that the previous controller deleted would be recreated empty. */
+  /**
+   * If the new controller published the topic, replicas that the previous controller deleted would
+   * be recreated empty.
+   */
   @Test
   void newControllerDoesNotPublishPartlyDeletedTopic() {
     TopicZkSnapshot partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);

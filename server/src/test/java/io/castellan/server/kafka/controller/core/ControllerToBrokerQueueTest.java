@@ -105,7 +105,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void sendsLiveBrokersWithoutTopicChanges() {
+  void sendsLiveBrokersUpdateEvenWhenNoTopicChanged() {
     queue.addLiveBrokersUpdate();
     assertEquals(
         new ControllerToBrokerQueue.UpdateMetadataBatch(List.of(), List.of()), queue.next());

@@ -71,8 +71,8 @@ final class KafkaClusterSimulationInvariants {
   }
 
   /**
-   * Forgets the committed records after every replica has lost data. Their offsets may then be
-   * truncated and reused.
+   * Forgets the committed records after every replica has lost data, because their offsets may then
+   * be truncated and reused.
    */
   void forgetRecords() {
     recordsLost = true;

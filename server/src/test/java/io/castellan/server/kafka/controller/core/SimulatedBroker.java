@@ -261,8 +261,8 @@ final class SimulatedBroker {
   private ErrorCode applyLeaderAndIsr(LeaderAndIsrUpdate update) {
     SimulatedPartitionReplica replica = replicas.get(update.topicPartition());
     if (replica == null || !replica.topicId.equals(update.topicId())) {
-      // Also replaces the log of an earlier topic with this name that was reassigned while the
-      // broker was down.
+      // The new replica also replaces the log of an earlier topic with this name that was
+      // reassigned while the broker was down.
       replica = new SimulatedPartitionReplica(id, update.topicId());
       replicas.put(update.topicPartition(), replica);
     }
@@ -354,7 +354,9 @@ final class SimulatedBroker {
       return lastSequencedIndex;
     }
     if (record > last + 1 || record < last) {
-      return -1; // A deposed leader lacks the records written since.
+      // The sequence is out of order, for example because this broker is a deposed leader that
+      // lacks the later records.
+      return -1;
     }
     append(partition, replica, record);
     return replica.log.logEndOffset() - 1;
@@ -473,10 +475,13 @@ final class SimulatedBroker {
             replica.replicas.onCommitted(state.leaderEpoch(), state.isr(), result.partitionEpoch());
           } else if (result.error() == ErrorCode.INELIGIBLE_REPLICA
               && !replica.replicas.onRejected(change, now())) {
-            // Cancels the timeout. The response is not conclusive, so retry.
+            // Incrementing the attempt cancels its timeout. The rejection is not conclusive, so
+            // retry.
             replica.isrChangeAttempts++;
             world.schedule(RETRY_MS, RETRY_MS, () -> retryIsrChange(partition, replica, change));
-          } // Otherwise wait for an update from this or a newer controller.
+            // After any other response, the leader waits for an update from this or a newer
+            // controller.
+          }
         });
   }
 

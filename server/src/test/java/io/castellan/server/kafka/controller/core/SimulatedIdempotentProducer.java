@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedIdempotentProducer {
   private static final int TIMEOUT_MS = 60;
 
-  /** Records of other producers have larger values. */
+  /**
+   * The limit of this producer's record values. Records of non-idempotent producers have larger
+   * values.
+   */
   private static final long MAX_SEQUENCE = 1_000_000;
 
   private static final int RECORDS_PER_TRANSACTION = 5;

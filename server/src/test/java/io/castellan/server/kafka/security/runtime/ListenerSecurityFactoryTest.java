@@ -7,7 +7,10 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class ListenerSecurityFactoryTest {
-  /** Without an authorizer, only these rules keep out principals of other realms. */
+  /**
+   * Without an authorizer, only the principal-to-local rules keep out principals of other Kerberos
+   * realms.
+   */
   @Test
   void rejectsKerberosPrincipalThatMatchesNoRule() {
     UnaryOperator<String> mapper =

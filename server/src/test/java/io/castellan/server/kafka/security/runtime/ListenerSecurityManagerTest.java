@@ -27,10 +27,12 @@ class ListenerSecurityManagerTest {
   private static final String KEYS = "listener.name.safe.ssl.keystore.location";
 
   /**
-   * The second change is rejected until the first is written, but the broker may read both at once.
+   * Dynamic config changes are validated and written one at a time, but the broker may read two of
+   * them at once.
    */
   @Test
-  void appliesCoalescedChangesAndLaterOnes(@TempDir Path dir) throws Exception {
+  void appliesTwoListenerChangesReadAtOnceAndStillAppliesLaterChanges(@TempDir Path dir)
+      throws Exception {
     String keys = TestKeyStoreGenerator.make(dir.resolve("keys"), "CN=before", "").toString();
     String renewed = TestKeyStoreGenerator.make(dir.resolve("renewed"), "CN=after", "").toString();
     String listeners = "PLAINTEXT://127.0.0.1:1,SAFE://127.0.0.1:2";

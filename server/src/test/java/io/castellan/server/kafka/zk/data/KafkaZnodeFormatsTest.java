@@ -275,9 +275,12 @@ final class KafkaZnodeFormatsTest {
     }
   }
 
-  /** Any other exception would stop the lane that reads the znode, and with it the broker. */
+  /**
+   * Any exception other than {@link MalformedKafkaZnodeException} would stop the lane that reads
+   * the znode, and with it the broker.
+   */
   @Test
-  void corruptDataOnlyThrowsZnodeFormatException() {
+  void corruptDataThrowsOnlyMalformedKafkaZnodeException() {
     Map<String, Consumer<byte[]>> readers = new TreeMap<>();
     readers.put(
         "{\"version\":3,\"partitions\":{\"0\":[3,1]},\"topic_id\":\"XUo1m4xNSOWSw1kmZuIfKw\"}",

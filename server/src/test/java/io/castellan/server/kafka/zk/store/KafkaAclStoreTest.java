@@ -65,8 +65,8 @@ class KafkaAclStoreTest extends BrokerMembershipTestBase {
   }
 
   /**
-   * Models a write that was applied but retried after a lost response, so no notification has been
-   * sent yet.
+   * Models a write that was applied but retried after a lost response, so no ACL change
+   * notification has been created yet.
    */
   @Test
   void publishesAclsWhenConflictingWriteHasSameContent() throws Exception {
