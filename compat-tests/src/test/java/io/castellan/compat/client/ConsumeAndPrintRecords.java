@@ -40,9 +40,10 @@ public final class ConsumeAndPrintRecords {
             "group.id", "reader", "enable.auto.commit", "false", "auto.offset.reset", "earliest");
     try (KafkaConsumer<byte[], byte[]> consumer =
         ByteArrayKafkaClients.consumer(bootstrap, config)) {
-      // starts here because loading the consumer is slow on a busy machine
+      // the deadline starts after the consumer is created, because loading its classes is slow on a
+      // busy machine
       long deadline = System.nanoTime() + TIMEOUT_NANOS;
-      // The parameter of assign was a List before 0.10.
+      // Call assign by reflection, because its parameter was a List before 0.10.
       method("assign").invoke(consumer, List.of(new TopicPartition(topic, 0)));
       int found = 0;
       while (found < count) {

@@ -81,7 +81,7 @@ public final class HistoryRecordingGroupConsumers {
         .map(setting -> setting.split("=", 2))
         .forEach(setting -> config.put(setting[0], setting[1]));
     if ("consumer".equals(config.get("group.protocol"))) {
-      // the broker sets it under the consumer protocol
+      // under the consumer protocol the broker sets the heartbeat interval, so the client must not
       config.remove("heartbeat.interval.ms");
     }
     return config;
@@ -102,7 +102,7 @@ public final class HistoryRecordingGroupConsumers {
           @Override
           public void onPartitionsRevoked(Collection<TopicPartition> revoked) {}
         };
-    // Its first parameter was a List before 0.10.
+    // Call subscribe by reflection, because its first parameter was a List before 0.10.
     for (var method : KafkaConsumer.class.getMethods()) {
       if (method.getName().equals("subscribe")
           && method.getParameterCount() == 2

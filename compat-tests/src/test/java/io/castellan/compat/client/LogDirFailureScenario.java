@@ -19,8 +19,8 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * Writes to the topics {@code one} and {@code two} on broker 0, creating them if needed, and prints
- * which are still served. Each is in its own log directory, and the program first waits until
- * {@code failed} directories are offline. Arguments: {@code bootstrap failed}.
+ * which are still served. Each topic is in its own log directory, and the program first waits until
+ * {@code FAILED} directories are offline. Arguments: {@code BOOTSTRAP FAILED}.
  */
 @SuppressWarnings("NullAway") // results are looked up only by the keys that were requested
 public final class LogDirFailureScenario {

@@ -14,7 +14,7 @@ import org.apache.kafka.common.TopicPartition;
  * BEGIN_NANOS…}.
  */
 public final class MeasureConsumerCatchUpReads {
-  /** The same config as kafka-consumer-perf-test.sh. */
+  /** The consumer config that kafka-consumer-perf-test.sh uses. */
   private static final Map<String, String> CONFIG =
       Map.of(
           "enable.auto.commit", "false", "receive.buffer.bytes", "2097152", "check.crcs", "false");

@@ -53,14 +53,14 @@ public final class MeasureControllerAndBrokerFailover {
 
       long resignedNanos = System.nanoTime();
       try (RawZkSession session = RawZkSession.open(zooKeeperPort)) {
-        // the usual way to force a controller election
+        // deleting /controller is the usual way to force a controller election
         session.exchange(RawZkRequestFactory.delete("/controller", -1));
         session.exchange(RawZkRequestFactory.closeSession());
       }
       cluster.createTopic("made-by-the-next", 1);
       System.out.println(secondsSince(resignedNanos));
 
-      // otherwise the victim's partitions may have no other ISR member
+      // wait for full ISRs first, or the killed broker's partitions may have no other ISR member
       cluster.awaitReplicas("many");
       int victim = controller(zooKeeperPort) == 2 ? 1 : 2;
       ProcessHandle broker = ProcessHandle.of(Long.parseLong(args[3 + victim])).orElseThrow();

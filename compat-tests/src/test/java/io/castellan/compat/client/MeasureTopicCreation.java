@@ -9,7 +9,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 
 /**
  * Creates a topic and prints the seconds until every partition has a leader. Arguments: {@code
- * bootstrap topic partitions}.
+ * BOOTSTRAP TOPIC PARTITIONS}.
  */
 public final class MeasureTopicCreation {
   private static final int TIMEOUT_MS = 300_000;

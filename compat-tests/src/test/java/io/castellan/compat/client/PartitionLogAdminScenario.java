@@ -26,8 +26,8 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /**
  * Fills logs with deterministic batches, runs administrative operations on them and prints the
- * results, naming the log directories {@code A} and {@code B}. Arguments: {@code bootstrap
- * directory other-directory [retention]}. With the last argument it also waits for retention to
+ * results, naming the log directories {@code A} and {@code B}. Arguments: {@code BOOTSTRAP
+ * DIRECTORY_A DIRECTORY_B [retention]}. With the last argument it also waits for retention to
  * delete segments.
  */
 @SuppressWarnings("NullAway") // results are looked up only by the keys that were requested
@@ -56,8 +56,8 @@ public final class PartitionLogAdminScenario {
       if (args.length > 3) {
         steps.retention();
       }
-      // Last, because an Apache Kafka broker occasionally loses the log or the directory after a
-      // move.
+      // Move the replica last, because an Apache Kafka broker occasionally loses the log or the
+      // directory after a move.
       steps.move(args[1], args[2]);
     }
   }

@@ -30,7 +30,7 @@ public final class PrintRecordValuesByPrefix {
   public static void main(String[] args) throws IOException {
     String topic = args[1];
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
-    // Not closed, because that would close standard output.
+    // This writer is never closed, because that would close standard output.
     Writer out = new BufferedWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
     try (KafkaConsumer<byte[], byte[]> consumer =
         ByteArrayKafkaClients.consumer(args[0], settings(args))) {

@@ -27,7 +27,7 @@ public final class ProduceCommittedAbortedOpenTxns {
       sendOffset(producer, args, 1_000_000);
       producer.abortTransaction();
     }
-    // closing without a timeout leaves the transaction open
+    // closing with a zero timeout leaves the transaction open
     begin(args, "open").close(Duration.ZERO);
   }
 

@@ -69,7 +69,7 @@ public final class RecreateTopicUntilKilled {
     try {
       CompletableFuture.anyOf(failure, work.server.onExit()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } finally {
-      // otherwise both clients would retry the dead server forever
+      // close both clients at once, or they would retry the dead server forever
       work.producer.close(Duration.ZERO);
       work.admin.close(Duration.ZERO);
     }

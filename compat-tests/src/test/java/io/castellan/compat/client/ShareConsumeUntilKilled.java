@@ -174,7 +174,8 @@ public final class ShareConsumeUntilKilled {
         if (!records.isEmpty()) {
           accept(member, records);
           if (accepted.size() > expected.size() / 3) {
-            server.destroyForcibly(); // harmless if it is already dead
+            // destroying the process again is harmless if it is already dead
+            server.destroyForcibly();
           }
         }
       }

@@ -30,7 +30,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /**
  * Has share consumers reject records or exceed the delivery limit, and prints what arrives in the
  * dead-letter topics (KIP-1191). The output is the same for every broker that supports them.
- * Argument: {@code BOOTSTRAP}.
+ * Argument: {@code BOOTSTRAP}; with any second argument it also tests automatic creation of a
+ * dead-letter topic.
  *
  * <p>It needs the 4.4 client library.
  */

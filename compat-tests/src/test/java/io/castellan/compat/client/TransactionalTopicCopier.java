@@ -85,7 +85,7 @@ public final class TransactionalTopicCopier {
         ConsumerRecords<byte[], byte[]> records =
             CrossVersionConsumerPoller.poll(consumer, POLL_MS);
         if (records.isEmpty()) {
-          // another instance with the same name may have advanced them
+          // another instance with the same name may have advanced the committed offsets
           done.putAll(committed(consumer));
           continue;
         }

@@ -46,7 +46,7 @@ public final class ZkAuthScenario {
       System.setProperty(
           "zookeeper.server.principal", Files.readString(realm.resolveSibling("principal")));
     }
-    // Otherwise 3.9 clients disable DIGEST-MD5.
+    // Turn FIPS mode off, because 3.9 clients otherwise disable DIGEST-MD5.
     System.setProperty("zookeeper.fips-mode", "false");
     ZkAuthScenario calls = new ZkAuthScenario(args[0], args[1]);
     if (args.length == 3) {
@@ -180,7 +180,7 @@ public final class ZkAuthScenario {
     }
 
     String create(String path, List<ACL> acl) throws KeeperException, InterruptedException {
-      // The client calls contains(null) on the list, which List.of rejects.
+      // Copy the ACL list, because the client calls contains(null) on it, which List.of rejects.
       zooKeeper.create(path, bytes("data"), new ArrayList<>(acl), CreateMode.PERSISTENT);
       return "created";
     }

@@ -48,7 +48,7 @@ public final class ZnodeLoadGenerator {
     long startNanos = System.nanoTime();
     for (int i = 0; i < SESSIONS; i++) {
       ZooKeeper session = sessions.get(i);
-      // the root may have been created through another server
+      // sync first, because the root may have been created through another server
       session.sync(args[4], (code, path, context) -> {}, null);
       String prefix = "/s" + i + "-";
       Thread sender =

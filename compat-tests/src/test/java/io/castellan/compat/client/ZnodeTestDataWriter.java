@@ -49,7 +49,8 @@ public final class ZnodeTestDataWriter {
     session.setData(changed, data(70_000), 0);
     session.setACL(
         changed,
-        // The client calls contains(null) on the list, which List.of rejects.
+        // Use Arrays.asList, because the client calls contains(null) on the list, which List.of
+        // rejects.
         Arrays.asList(
             new ACL(Perms.ALL, Ids.ANYONE_ID_UNSAFE),
             new ACL(Perms.READ, new Id("ip", "10.1.2.3")),

@@ -71,7 +71,8 @@ class ContainerAndTtlNodesCompatTest {
                         .error()
                     == NO_NODE);
       }
-      // Once this marker is deleted, another full check has run.
+      // Once this marker container is deleted, the server has run another full check for empty
+      // containers.
       session.exchange(
           RawZkRequestFactory.create(19, "/marker", null, RawZkRequestFactory.OPEN, 4),
           RawZkRequestFactory.create("/marker/x", ""));
@@ -111,7 +112,8 @@ class ContainerAndTtlNodesCompatTest {
   }
 
   private static List<RawZkRequest> setupOperations() {
-    // A node that must not be checked while childless is created in one multi with its child.
+    // A container or TTL node that must never be seen childless is created in one multi with its
+    // child.
     return List.of(
         RawZkRequestFactory.multi(
             container("/used"),

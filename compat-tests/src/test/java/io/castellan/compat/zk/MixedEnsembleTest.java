@@ -45,7 +45,10 @@ class MixedEnsembleTest {
   private static final int PAUSE_MICROS = 500;
   private static final int MARSHALLING_ERROR = -5;
 
-  /** A round may not produce a TRUNC, for example if an old session expires in between. */
+  /**
+   * The limit on attempts to cause a TRUNC. An attempt may produce none, for example if an old
+   * session expires in between.
+   */
   private static final int MAX_ROUNDS = 6;
 
   /**
@@ -74,20 +77,22 @@ class MixedEnsembleTest {
     try (ZkEnsembleProcesses members =
         new ZkEnsembleProcesses(directory, 3, 1, "preAllocSize=1024")) {
       members.start(of(1, null, 2, release));
-      members.awaitLeader(2); // Apache ZooKeeper leads
+      members.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
       members.start(of(3, null, 4, null));
       members.awaitLeader(2);
       try (ZkConsistencyWorkload load =
           new ZkConsistencyWorkload(members.ports(), CLIENTS, PAUSE_MICROS)) {
         load.awaitProgress(50);
-        restart(members, load, 1, null, 50); // Castellan follows
-        restart(members, load, 4, null, BEYOND_COMMITTED_LOG); // Castellan observes
+        restart(members, load, 1, null, 50); // restart a Castellan follower
+        // restart the Castellan observer
+        restart(members, load, 4, null, BEYOND_COMMITTED_LOG);
         members.kill(2);
-        int leader = members.awaitLeader(); // the Castellan server with the longer log
+        // the Castellan server with the longer log becomes the leader
+        int leader = members.awaitLeader();
         load.awaitProgress(50);
         members.start(2, release);
         members.awaitLeader(leader);
-        // Apache ZooKeeper follows
+        // restart the Apache ZooKeeper server, which is now a follower
         restart(members, load, 2, release, BEYOND_COMMITTED_LOG);
         assertMalformedRequestsFailOnlyTheirClient(members.port(2));
         long diffs = members.metric(leader, "zk_diff_count");
@@ -95,7 +100,8 @@ class MixedEnsembleTest {
         members.kill(4);
         load.awaitProgress(50);
         members.deleteData(4);
-        members.start(4, release); // Apache ZooKeeper observes, starting with no data
+        // replace the observer with an Apache ZooKeeper server that has no data
+        members.start(4, release);
         members.awaitLeader(leader);
         assertTrue(diffs >= 2, diffs + " DIFF syncs, too few");
         assertTrue(members.metric(leader, "zk_snap_count") > snapshots);
@@ -134,8 +140,9 @@ class MixedEnsembleTest {
   }
 
   /**
-   * An Apache follower forwards requests without parsing them. If the leader dropped it for a
-   * malformed one, all its clients would be disconnected.
+   * Checks that a malformed request fails without disconnecting the follower. An Apache follower
+   * forwards requests without parsing them, and if the leader dropped it for a malformed one, all
+   * its clients would be disconnected.
    */
   private static void assertMalformedRequestsFailOnlyTheirClient(int port) {
     try (RawZkSession session = RawZkSession.open(port)) {

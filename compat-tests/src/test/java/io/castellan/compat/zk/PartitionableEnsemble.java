@@ -104,7 +104,10 @@ final class PartitionableEnsemble implements AutoCloseable {
         : linkProxies.get(0).port() + ":" + linkProxies.get(1).port();
   }
 
-  /** Partitions the given servers from the rest, but not from each other. */
+  /**
+   * Cuts the network between the given servers and the rest of the ensemble. The given servers can
+   * still reach each other.
+   */
   void isolate(List<Integer> island) {
     proxies.forEach(
         (ends, linkProxies) -> {

@@ -39,7 +39,7 @@ class ZkAuthCompatTest {
   private static final List<String> LINES =
       List.of(
           "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
-          // Otherwise the 3.9 server disables DIGEST-MD5.
+          // Turn FIPS mode off, because the 3.9 server otherwise disables DIGEST-MD5.
           "fips-mode=false",
           "superUser.1=super",
           "DigestAuthenticationProvider.superDigest=super:xQJmxLMiHGwaqBvst5y6rkB6HQs=");

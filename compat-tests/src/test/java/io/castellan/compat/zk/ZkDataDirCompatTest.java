@@ -40,7 +40,10 @@ class ZkDataDirCompatTest {
   /** The combined output of all servers in a test. */
   private final StringBuilder output = new StringBuilder();
 
-  /** Restarts the client JVM, because its many runs each leak some state. */
+  /**
+   * Closes the client JVM so that the next test starts a new one, because each run in it leaks some
+   * state.
+   */
   @AfterEach
   void closeClient() {
     CLIENT.close();

@@ -55,7 +55,10 @@ class ZkEnsembleProcessTest {
     }
   }
 
-  /** An Apache client in a separate process keeps its session, its ephemeral node and its watch. */
+  /**
+   * The client is an Apache ZooKeeper client in a separate process. It must keep its session, its
+   * ephemeral node and its watch.
+   */
   @Test
   void clientSessionSurvivesLeaderKill(@TempDir Path directory) throws Exception {
     try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory);
@@ -94,7 +97,10 @@ class ZkEnsembleProcessTest {
         : Stream.of(ApacheRelease.ZOOKEEPER_3_6_3, ApacheRelease.ZOOKEEPER_3_9_6);
   }
 
-  /** Castellan follows an Apache leader, replaces it, and then leads it as a follower. */
+  /**
+   * Castellan first follows an Apache ZooKeeper leader, then takes over when that leader is killed,
+   * and finally leads the restarted Apache server.
+   */
   @ParameterizedTest
   @MethodSource("apacheReleases")
   void castellanAndApacheLeadAndFollowEachOther(ApacheRelease release, @TempDir Path directory) {
@@ -103,7 +109,7 @@ class ZkEnsembleProcessTest {
       first.put(1, null);
       first.put(2, release);
       members.start(first);
-      members.awaitLeader(2); // Apache ZooKeeper leads
+      members.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
       members.startCastellan(3);
       members.awaitLeader(2);
       for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
@@ -111,7 +117,7 @@ class ZkEnsembleProcessTest {
       }
       assertSameTrees(members);
       members.kill(2);
-      members.awaitLeader(3); // Castellan leads
+      members.awaitLeader(3); // a Castellan server becomes the leader
       members.write(1, "/castellan-leads-", WRITES);
       members.start(Map.of(2, release));
       members.awaitLeader(3);

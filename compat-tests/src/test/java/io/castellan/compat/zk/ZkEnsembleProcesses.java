@@ -91,7 +91,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     jvm.add("-Djava.security.auth.login.config=" + jaas);
   }
 
-  /** Further JVM options for the servers that start from now on; a later option wins. */
+  /** Adds JVM options for servers started from now on. A later option overrides an earlier one. */
   void addJvmOptions(String... options) {
     jvm = Stream.concat(jvm.stream(), Stream.of(options)).toList();
   }
@@ -166,9 +166,10 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     List<String> config = new ArrayList<>(lines);
     ids().forEach(other -> config.add(line(id, other)));
     if (id > voters) {
-      config.add("peerType=observer"); // 3.4 does not infer this from the server line
+      // ZooKeeper 3.4 does not infer the peer type from the server line
+      config.add("peerType=observer");
     }
-    // used only if the AdminServer is enabled
+    // the admin port is used only if the AdminServer is enabled
     config.add("admin.serverPort=" + adminPort(id));
     config.addAll(extraConfig);
     return release == null

@@ -65,7 +65,10 @@ class ZkFullDiskTest {
     assertEquals(Set.of(), lost(directory, port, acknowledged));
   }
 
-  /** The leader exits as a standalone server does, and the other servers elect a new one. */
+  /**
+   * A leader with a full disk exits, as a standalone server does, and the other servers elect a new
+   * leader.
+   */
   @Test
   void ensembleSurvivesLeaderWithFullDisk(@TempDir Path directory) {
     try (ZkEnsembleProcesses members =

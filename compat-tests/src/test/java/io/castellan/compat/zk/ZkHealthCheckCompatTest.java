@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Admin commands and four-letter words report each state of a member as Apache ZooKeeper does. */
+/**
+ * Checks that the AdminServer commands and four-letter words report each state of an ensemble
+ * member as Apache ZooKeeper does.
+ */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkHealthCheckCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -128,7 +131,10 @@ class ZkHealthCheckCompatTest {
     assertTrue(String.valueOf(castellan.get("no quorum: /commands/ruok")).contains(NOT_SERVING));
   }
 
-  /** Takes two voters and an observer through all states; a null release is Castellan. */
+  /**
+   * Records the health output of a follower, a leader and an observer, and again after the quorum
+   * is lost. A null release means Castellan.
+   */
   private Map<String, String> observe(@Nullable ApacheRelease release) throws Exception {
     Map<String, String> results = new TreeMap<>();
     try (TempWorkspace workspace = new TempWorkspace("health");

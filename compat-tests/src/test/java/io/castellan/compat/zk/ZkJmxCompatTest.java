@@ -53,7 +53,8 @@ class ZkJmxCompatTest {
           "MaxLatency",
           "MinLatency",
           "LastLatency",
-          // Apache ZooKeeper counts the readiness probe's connection at a different time.
+          // The next three differ because Apache ZooKeeper counts the readiness probe's connection
+          // at a different time.
           "PacketsReceived",
           "PacketsSent",
           "NumAliveConnections",

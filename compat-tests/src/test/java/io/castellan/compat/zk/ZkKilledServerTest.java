@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ZkKilledServerTest {
   private static final int ROUNDS = CompatibilityMatrix.isFull() ? 50 : 2;
 
-  /** Generous, to allow for many tests running in parallel. */
+  /** The time allowed for a restart. It is generous because many tests may run in parallel. */
   private static final Duration RESTART_LIMIT = Duration.ofSeconds(40);
 
   @Test

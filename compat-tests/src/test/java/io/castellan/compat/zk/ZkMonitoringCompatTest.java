@@ -41,7 +41,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @SuppressWarnings("try") // the resources only need to stay open
 class ZkMonitoringCompatTest {
   /**
-   * Words that change nothing but counters, in an order that gives the same output on both servers.
+   * The four-letter words that change nothing but counters, in an order that gives the same output
+   * on both servers.
    */
   private static final List<String> WORDS =
       List.of(
@@ -58,7 +59,10 @@ class ZkMonitoringCompatTest {
           "zk_outstanding_requests",
           "zk_server_state");
 
-  /** Commands that need credentials or list the JVM's system properties. */
+  /**
+   * The AdminServer commands that are not compared, because they need credentials or list the JVM's
+   * system properties.
+   */
   private static final Set<String> UNCOMPARED =
       Set.of("/commands/snapshot", "/commands/restore", "/commands/system_properties");
 

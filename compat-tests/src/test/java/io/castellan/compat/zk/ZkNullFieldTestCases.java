@@ -11,8 +11,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Null, and for contrast empty, in every string, buffer and vector of every ZooKeeper request. A
- * case is a request followed by the reads that show its effect.
+ * Test cases that put null, and for contrast an empty value, in every string, buffer and vector of
+ * every ZooKeeper request. A case is a request followed by the reads that show its effect.
  */
 final class ZkNullFieldTestCases {
   /** The znode that the cases expect to exist, and to be watchable. */
@@ -61,7 +61,7 @@ final class ZkNullFieldTestCases {
 
   private ZkNullFieldTestCases() {}
 
-  /** The cases for requests that a follower forwards to its leader. */
+  /** Returns the cases for requests that a follower forwards to its leader. */
   static List<List<RawZkRequest>> writes() {
     ZkNullFieldTestCases table = new ZkNullFieldTestCases();
     table.writePaths();
@@ -70,7 +70,10 @@ final class ZkNullFieldTestCases {
     return table.cases;
   }
 
-  /** The cases for all other requests. */
+  /**
+   * Returns the cases for requests that {@link #writes} does not cover, such as reads, watches and
+   * authentication.
+   */
   static List<List<RawZkRequest>> others() {
     ZkNullFieldTestCases table = new ZkNullFieldTestCases();
     table.readPaths();

@@ -36,7 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A null string, buffer or vector has the same result in Castellan as in Apache ZooKeeper 3.9.6.
+ * Checks that a null string, buffer or vector has the same result in Castellan as in Apache
+ * ZooKeeper 3.9.6.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkNullFieldsCompatTest {
@@ -204,7 +205,10 @@ class ZkNullFieldsCompatTest {
     }
   }
 
-  /** Runs the writes through the follower of two servers; a null release is Castellan. */
+  /**
+   * Sends the write cases through the follower of a two-server ensemble and compares the results
+   * with a standalone Apache server's. A null release means Castellan.
+   */
   private static void assertForwardedWrites(
       @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());

@@ -44,7 +44,7 @@ class ZkReconfigCompatTest {
       members.awaitMode(5, "follower");
       cli(shell, members, 5, "reconfig", "-add", members.line(5));
       cli(shell, members, 5, "reconfig", "-add", members.withOtherPorts(4));
-      members.awaitMode(4, "follower"); // on its new ports
+      members.awaitMode(4, "follower"); // server 4 rejoins on its new ports
       members.kill(1);
       members.kill(2);
       cli(shell, members, 4, "create", "/three-of-five", "x");
@@ -60,7 +60,8 @@ class ZkReconfigCompatTest {
       assertTrue(cli(shell, members, 4, "ls", "/").contains("three-of-five, two-of-three"));
 
       members.kill(3);
-      members.startCastellan(List.of(3)); // it must find server 4 on its new ports
+      // the restarted server must find server 4 on its new ports
+      members.startCastellan(List.of(3));
       cli(shell, members, 3, "create", "/two-of-two", "x");
     }
   }
@@ -101,7 +102,8 @@ class ZkReconfigCompatTest {
       members.awaitMode(1, "observer");
       cli(shell, members, 4, "create", "/before", "x");
       cli(shell, members, 2, "reconfig", "-remove", "3");
-      members.awaitMode(3, "follower"); // a non-voting follower
+      // the removed leader stays connected as a non-voting follower
+      members.awaitMode(3, "follower");
       cli(shell, members, 1, "create", "/after", "x");
       for (int id = 1; id <= 4; id++) {
         cli(shell, members, id, "sync", "/");

@@ -28,10 +28,10 @@ class ZkRequestEdgeCasesTest {
   private static final int UNIMPLEMENTED = -6;
 
   /**
-   * Opcodes that are not compared. Apache ZooKeeper lets a client send createSession within a
-   * session. It runs deleteContainer for any client, or closes the connection without the error
-   * that Castellan sends, as it also does for a malformed auth. The sasl response depends on the
-   * server's config.
+   * Opcodes that are not compared: createSession, deleteContainer, auth and sasl. Apache ZooKeeper
+   * lets a client send createSession within a session. It runs deleteContainer for any client, or
+   * closes the connection without the error that Castellan sends, as it also does for a malformed
+   * auth. The sasl response depends on the server's config.
    */
   private static final Set<Integer> EXCLUDED_OPCODES = Set.of(-10, 20, 100, 102);
 
@@ -252,7 +252,7 @@ class ZkRequestEdgeCasesTest {
         });
   }
 
-  /** A sequential node's suffix is its parent's cversion, which is an int. */
+  /** A sequential node's suffix is its parent's cversion, which is an int and so can overflow. */
   @Test
   void sequenceNumbersAndVersionsOverflowLikeApache() {
     try (ApacheAndCastellanZkServers overflowing =

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Migrates an Apache ZooKeeper ensemble to Castellan and back, one server at a time on the same
- * data directories, while clients and an Apache Kafka broker keep writing. It is slow, so a normal
- * build runs only {@link MixedEnsembleTest}.
+ * data directories, while clients and an Apache Kafka broker keep writing. It is slow, so it runs
+ * only when all compatibility tests are enabled; a normal build relies on {@link
+ * MixedEnsembleTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -115,7 +116,7 @@ class ZkRollingMigrationTest {
   private void write(ApacheCliToolRunner client, String bootstrap) {
     String topic = "topic-" + topics.size();
     topics.add(topic);
-    // retention would delete older timestamps
+    // use the current time, because retention would delete records with older timestamps
     String now = Long.toString(System.currentTimeMillis());
     run(client, ProduceSampleRecords.class, bootstrap, "3.4.1", RECORDS, now, topic + "=none");
   }

@@ -29,7 +29,10 @@ class ZkValidationOrderTest {
   private static final int MAX_EXAMPLES = 2;
   private static final String UNREADABLE = "unreadable";
 
-  /** Otherwise expired TTL nodes would be deleted during a slow run and consume zxids. */
+  /**
+   * JVM options that disable the container check, which would otherwise delete expired TTL nodes
+   * during a slow run and consume zxids.
+   */
   private static final List<String> DISABLE_CONTAINER_CLEANUP =
       List.of("-Dznode.container.checkIntervalMs=" + Integer.MAX_VALUE);
 
@@ -81,8 +84,8 @@ class ZkValidationOrderTest {
     sections.add(
         new Section("remaining nodes", List.of(RawZkRequestFactory.read(12, "/t", false))));
     ZkRequestTestCases.quotas().forEach(op -> sections.add(new Section("quota", List.of(op))));
-    // Last, because Apache ZooKeeper logs some malformed requests as transactions, after which the
-    // zxids differ.
+    // The malformed requests come last, because Apache ZooKeeper logs some of them as transactions,
+    // after which the zxids differ.
     sections.add(new Section(UNREADABLE, ZkRequestTestCases.malformed()));
     return sections;
   }

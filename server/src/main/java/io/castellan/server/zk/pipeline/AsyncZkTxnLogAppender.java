@@ -32,7 +32,7 @@ final class AsyncZkTxnLogAppender {
   private List<LoggedTxn> collected = new ArrayList<>();
 
   /**
-   * Creates the proxy.
+   * Creates the appender and registers it to fsync whenever the txnlog lane drains its queue.
    *
    * @param onFsynced receives the last fsynced zxid on the ensemble lane
    * @param onSnapshotDue runs on the ensemble lane when the log has grown enough for a snapshot
@@ -151,7 +151,8 @@ final class AsyncZkTxnLogAppender {
     boolean applyInline =
         count <= MAX_INLINE_APPLY && txnlog.depth() < GroupCommitPolicy.FULL_BATCH;
     if (applyInline) {
-      ensemble.executeInline(task); // cheaper than waking another thread
+      // applying a small batch on this thread is cheaper than waking the ensemble lane's thread
+      ensemble.executeInline(task);
     } else {
       ensemble.execute(task);
     }

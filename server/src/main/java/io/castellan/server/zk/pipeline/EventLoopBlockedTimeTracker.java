@@ -34,7 +34,8 @@ final class EventLoopBlockedTimeTracker {
    * Returns the blocked nanoseconds since the last call, including an interval that is still open.
    */
   long take(long nowNanos) {
-    // read first, so an interval that ends between the two reads is counted by the next call
+    // read totalNanos first, so that an interval that ends between the two reads is counted by the
+    // next call
     long total = totalNanos;
     long since = sinceNanos;
     if (since != NOT_BLOCKED && nowNanos - since >= MIN_BLOCKED_NANOS) {

@@ -84,7 +84,8 @@ final class ProposalBatchPolicy {
     sentZxid = lastPlannedZxid;
     sentNanos = nowNanos;
     expectedWrites = planned;
-    planned = new HashMap<>(); // a reused HashMap would keep its peak capacity
+    // allocate a new map, because a cleared HashMap would keep its peak capacity
+    planned = new HashMap<>();
   }
 
   /** Records that all transactions up to {@code zxid} are committed. */

@@ -136,8 +136,8 @@ final class QuorumAuthHandler extends ByteToMessageDecoder {
   }
 
   /**
-   * A peer that only requests a connect-back closes right after its hello, without authenticating
-   * if SASL is optional.
+   * Forwards the held election hello when the connection closes and SASL is optional. A peer that
+   * only asks this server to connect back closes right after its hello, without authenticating.
    */
   @Override
   protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out)

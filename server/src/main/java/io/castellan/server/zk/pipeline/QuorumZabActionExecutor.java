@@ -2,13 +2,13 @@ package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.zk.zab.ZabAction;
 
-/** Executes the steps that occur only in quorum mode, not on a standalone server. */
+/** Executes the Zab actions that occur only in quorum mode, not on a standalone server. */
 public interface QuorumZabActionExecutor {
   /**
-   * Starts a step. Called on the ensemble lane.
+   * Starts executing an action. Called on the ensemble lane.
    *
-   * @param next to be run on the ensemble lane if the step completes after this call returns
-   * @return whether the step has already completed
+   * @param next to be run on the ensemble lane if the action completes after this call returns
+   * @return whether the action has already completed
    */
   boolean begin(ZabAction step, Runnable next);
 

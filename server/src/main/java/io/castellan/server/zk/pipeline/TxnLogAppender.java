@@ -49,7 +49,10 @@ public final class TxnLogAppender {
     return fsyncLatency;
   }
 
-  /** Returns the time that fsyncs have blocked event loops, which the ensemble lane may take. */
+  /**
+   * Returns the tracker of how long fsyncs have blocked event loops. The ensemble lane collects its
+   * total.
+   */
   EventLoopBlockedTimeTracker blockedTime() {
     return blockedTime;
   }

@@ -69,12 +69,18 @@ final class ZabMessageAndTxnFlusher {
     }
   }
 
-  /** Only wakes the lane; the held batch is re-evaluated when the lane drains. */
+  /**
+   * Clears the timer flag. Running this task wakes the lane, which re-evaluates the held batch once
+   * its queue is drained.
+   */
   private void onTimer() {
     timerScheduled = false;
   }
 
-  /** Flushes everything. Peers come first, so that their fsyncs overlap with the local one. */
+  /**
+   * Flushes all held messages and transactions. Messages go first, so that the followers' fsyncs
+   * overlap with the local one.
+   */
   void release() {
     if (stepExecutor != null) {
       batchPolicy.onSent(lane.clock().nanoTime());

@@ -47,7 +47,7 @@ public final class ZkWritePipeline {
   private final ZkThrottleMetrics throttleMetrics;
   private final PendingZkWriteCallbacks pendingWrites = new PendingZkWriteCallbacks();
 
-  /** Steps waiting to be executed, possibly behind a disk operation. */
+  /** Zab actions waiting to be executed, possibly behind a disk operation. */
   private final Deque<ZabAction> steps = new ArrayDeque<>();
 
   private @Nullable ConnectedClients clients;
@@ -59,7 +59,7 @@ public final class ZkWritePipeline {
   private boolean readOnly;
 
   /**
-   * Creates the driver.
+   * Creates the pipeline.
    *
    * @param lane the ensemble lane, not yet started
    */
@@ -84,7 +84,8 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Sets the clients, which are created after the driver. Must be called before the lane starts.
+   * Sets the client connections, which are created after the pipeline. Must be called before the
+   * lane starts.
    */
   public void setClients(ConnectedClients clients) {
     this.clients = clients;
@@ -291,7 +292,8 @@ public final class ZkWritePipeline {
    * @param next runs after the follow-up
    */
   public void onLogLane(Supplier<Runnable> diskTask, Runnable next) {
-    // also needed before a reconfig, because the next leader must have every proposal
+    // flush held proposals first; a reconfig also needs this, because the next leader must have
+    // every proposal
     outbound.release();
     logProxy.runAfterFsync(diskTask, next);
   }
@@ -306,7 +308,7 @@ public final class ZkWritePipeline {
     logProxy.roll();
   }
 
-  /** Runs the task once all pending steps have executed. */
+  /** Runs the task once all pending Zab actions have been executed. */
   public void afterSteps(Runnable task) {
     if (steppingOrWaiting) {
       lane.schedule(1, () -> afterSteps(task));
@@ -351,7 +353,7 @@ public final class ZkWritePipeline {
     return new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
   }
 
-  /** Queues a role's steps behind any earlier ones and executes them. */
+  /** Queues a role's actions behind any earlier ones and executes them. */
   public void execute(List<ZabAction> newSteps) {
     for (int i = 0; i < newSteps.size(); i++) {
       steps.add(newSteps.get(i));
@@ -362,8 +364,8 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Executes queued steps in order. Steps that are added meanwhile, for example by a client's next
-   * request, go to the end of the queue.
+   * Executes the queued actions in order. Actions that are added meanwhile, for example by a
+   * client's next request, go to the end of the queue.
    */
   private void executePendingSteps() {
     steppingOrWaiting = true;
@@ -382,7 +384,7 @@ public final class ZkWritePipeline {
       } else if (next instanceof ZabAction.SessionRevalidated checked) {
         pendingWrites.forwarded().onSessionRevalidated(checked.sessionId(), checked.valid());
       } else if (stepExecutor != null && !stepExecutor.begin(next, this::executePendingSteps)) {
-        return; // later steps wait for this one
+        return; // the action is asynchronous; its completion resumes the queue
       }
     }
     steppingOrWaiting = false;
@@ -396,7 +398,10 @@ public final class ZkWritePipeline {
     outbound.onCommitted(tree.lastZxid());
   }
 
-  /** Compares the tree's digest with the one that leaders since 3.6 send with each transaction. */
+  /**
+   * Compares the tree's digest with the one that the leader sends with each transaction (since
+   * ZooKeeper 3.6).
+   */
   private void checkDigest(LoggedTxn txn) {
     TxnDigest leaderDigest = txn.digest();
     if (leaderDigest != null && !tree.verifyDigest(leaderDigest) && stepExecutor != null) {

@@ -1,12 +1,12 @@
 /**
- * Drives the Zab state machines on the ensemble lane and executes their steps on the transaction
- * log and snapshot lanes.
+ * Drives the Zab state machines on the ensemble lane and executes the actions that they return,
+ * using the txnlog and snapshot lanes for disk I/O.
  *
  * <p>The ensemble lane never waits for a disk. It passes transactions to the txnlog lane, which
  * appends everything queued and fsyncs once. The completion returns as a task on the ensemble lane,
  * which applies the transactions, triggers watches and responds. Under light load the thread that
- * brings work runs the lane itself: an event loop plans the requests it has read, and an otherwise
- * idle txnlog thread applies what it has fsynced.
+ * submits a task runs the lane itself: an event loop turns the requests it has read into
+ * transactions, and an otherwise idle txnlog thread applies what it has fsynced.
  *
  * <p>Surprising decision: when an fsync is faster than a hand-off between two threads, the event
  * loop of a standalone server borrows the txnlog lane and fsyncs its own writes after it has

@@ -32,7 +32,8 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
   private static final int POLL_INTERVAL_MS = 5;
 
   /**
-   * The poll limit. Beyond it the disk is so slow that the learner is better served by a snapshot.
+   * The maximum number of polls. If the transactions are still not in the log by then, the disk is
+   * so slow that the learner is better served by a snapshot.
    */
   private static final int MAX_POLLS = 2000;
 

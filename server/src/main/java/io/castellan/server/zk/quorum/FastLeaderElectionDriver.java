@@ -99,8 +99,8 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   }
 
   /**
-   * Returns whether a server was LOOKING at or after {@code sinceMs}, as a voter is before it
-   * connects to a leader.
+   * Returns whether a server was LOOKING at or after {@code sinceMs}. A real voter is always
+   * LOOKING before it connects to a leader.
    */
   boolean wasLookingSince(long serverId, long sinceMs) {
     return election.wasLookingSince(serverId, sinceMs);
@@ -130,7 +130,9 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   @Override
   public void onMessage(long from, ElectionMessage message) {
     if (!started) {
-      return; // the port opens just before the first election, and LOOKING servers resend
+      // Dropping the notification is safe: the port opens just before the first election, and
+      // LOOKING servers resend.
+      return;
     }
     if (isLooking() && !adopting) {
       Membership newer = quorumConfig.parseIfNewer(message.config());

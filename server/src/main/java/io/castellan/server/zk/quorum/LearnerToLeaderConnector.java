@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Owned by the ensemble lane.
  */
 final class LearnerToLeaderConnector {
-  /** A leader that is still unreachable after this many rounds is assumed to be gone. */
+  /**
+   * A leader that is still unreachable after this many passes over its addresses is assumed to be
+   * gone.
+   */
   private static final int MAX_ROUNDS = 10;
 
   private static final int CONNECT_TIMEOUT_MS = 5000;
@@ -47,7 +50,7 @@ final class LearnerToLeaderConnector {
       return new Attempt(generation, addresses, count + 1, deadlineMs, connected, failed);
     }
 
-    /** Returns whether every address has been tried equally often. */
+    /** Returns whether this attempt starts a new pass over the addresses. */
     boolean beginsRound() {
       return count % addresses.size() == 0;
     }

@@ -58,7 +58,7 @@ final class QuorumAndElectionPortListeners {
    * @throws IOException if a port cannot be bound
    */
   void open(ServerLine own, int retries) throws IOException {
-    // first, because it retries until the host name resolves
+    // bind the election port first, because that call retries until the host name resolves
     election.open(listenAddresses(own, Address::electionPort), retries);
     quorum.listenAt(listenAddresses(own, Address::quorumPort));
     quorum.listenForObserversAt(observerMasterAddresses(own));
@@ -68,7 +68,10 @@ final class QuorumAndElectionPortListeners {
     return QuorumListenAddresses.toListen(own, port, onAllInterfaces);
   }
 
-  /** Returns no addresses for an observer, which cannot be an observer master. */
+  /**
+   * Returns the addresses for the observer master port; none if the port is not configured or this
+   * server is itself an observer.
+   */
   private Set<InetSocketAddress> observerMasterAddresses(ServerLine own) {
     return observerPort > 0 && !own.observer()
         ? listenAddresses(own, address -> observerPort)

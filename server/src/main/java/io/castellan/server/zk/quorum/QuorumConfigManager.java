@@ -149,7 +149,10 @@ final class QuorumConfigManager {
     return quorumConfig.active().text();
   }
 
-  /** Starts a step that persists a config. The next step runs once the config is durable. */
+  /**
+   * Starts a WriteNextConfig or ActivateConfig action, which persists a config. The {@code next}
+   * callback runs once the config is durable.
+   */
   void begin(ZabAction step, Runnable next) {
     electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
     if (step instanceof ZabAction.WriteNextConfig proposal) {

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server as a member of an ensemble: passes messages from peers to the current role and
- * executes the role's steps. Owned by the ensemble lane.
+ * This server as a member of an ensemble: passes messages from peers to the current Zab role and
+ * executes the actions that the role returns. Owned by the ensemble lane.
  */
 public final class QuorumPeer
     implements QuorumZabActionExecutor, QuorumPeerMonitoringView, AutoCloseable {
@@ -261,7 +261,7 @@ public final class QuorumPeer
   /** Leaves the ensemble. On return, this peer runs no further work on the ensemble lane. */
   @Override
   public void close() {
-    if (!lane.isTerminated()) { // a lane that never started also counts as ended
+    if (!lane.isTerminated()) { // a lane that never started also counts as terminated
       CompletableFuture<Boolean> stopped = new CompletableFuture<>();
       lane.execute(
           () -> {

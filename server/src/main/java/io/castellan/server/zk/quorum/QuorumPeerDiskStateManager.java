@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes a quorum peer's disk steps and caches its persisted epochs. Later steps wait until the
- * disk operation completes. Owned by the ensemble lane.
+ * Executes the Zab actions that need the disk, and caches the quorum peer's persisted epochs. Later
+ * actions wait until the disk operation completes. Owned by the ensemble lane.
  */
 public final class QuorumPeerDiskStateManager {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeerDiskStateManager.class);
@@ -75,10 +75,10 @@ public final class QuorumPeerDiskStateManager {
   }
 
   /**
-   * Starts a disk step.
+   * Starts an action that needs the disk.
    *
-   * @param next runs on the ensemble lane when the step completes
-   * @return whether the step has already completed
+   * @param next runs on the ensemble lane when the action completes
+   * @return whether the action has already completed
    */
   boolean begin(ZabAction step, Runnable next) {
     if (step instanceof ZabAction.RequireFullSync) {
@@ -116,7 +116,7 @@ public final class QuorumPeerDiskStateManager {
     ensemble.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
   }
 
-  /** The follow-up for a step that only needs the fsync. */
+  /** The empty follow-up for an action that only needs the fsync. */
   private static void noOp() {}
 
   /**
@@ -129,7 +129,10 @@ public final class QuorumPeerDiskStateManager {
     snapshotLane.execute(() -> lane.execute(() -> ensemble.onLogLane(diskTask, next)));
   }
 
-  /** Runs on the txnlog lane. */
+  /**
+   * Truncates the history and reloads the tree, on the txnlog lane. Returns the follow-up that
+   * swaps the tree in on the ensemble lane.
+   */
   private Runnable truncate(long zxid) {
     log.info("Truncating the transaction log on TRUNC from the leader zxid={}", Zxid.hex(zxid));
     ZnodeTree remaining = new ZnodeTree(ensemble.tree().image().rules());
@@ -137,7 +140,10 @@ public final class QuorumPeerDiskStateManager {
     return () -> ensemble.replaceTree(remaining, zxid);
   }
 
-  /** Runs on the txnlog lane. */
+  /**
+   * Replaces the data on disk with the snapshot, on the txnlog lane. Returns the follow-up that
+   * swaps the tree in on the ensemble lane.
+   */
   private Runnable install(ZkSnapshotState image) {
     log.info(
         "Replacing the local ZooKeeper data with a snapshot from the leader zxid={} nodes={}",

@@ -291,7 +291,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     List<ZabAction> finalSteps = role.onRoleEnded();
     ensemble.setRole(new ZabLookingRole());
     ensemble.execute(finalSteps);
-    // The fsync is queued behind any steps that the old role still has pending.
+    // The fsync is queued behind any actions that the old role still has pending.
     ensemble.execute(List.of(new ZabAction.Fsync()));
     ensemble.afterSteps(
         () -> {

@@ -40,7 +40,7 @@ final class QuorumPortTransport implements AutoCloseable {
   private final RebindableQuorumListener observerPort;
 
   /**
-   * Creates the port.
+   * Creates the transport.
    *
    * @param maxBytes the size limit for packets from a leader
    * @param maxLearnerBytes the size limit for packets from a learner

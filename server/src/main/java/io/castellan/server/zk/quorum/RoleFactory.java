@@ -29,7 +29,7 @@ public final class RoleFactory {
    * Creates the factory.
    *
    * @param committedLog the last transactions replayed during recovery
-   * @param planners creates the leader role's planner
+   * @param planners creates the transaction preparer of a leader role
    */
   public RoleFactory(
       ZkWritePipeline ensemble,

@@ -119,7 +119,8 @@ final class SnapSyncStreamDecoder {
     int entries = in.getInt(position);
     position += Integer.BYTES;
     for (int i = 0; i < entries; i++) {
-      position = endOfValue(in, position + Integer.BYTES); // perms, scheme, id
+      // each ACL entry consists of perms, scheme and id
+      position = endOfValue(in, position + Integer.BYTES);
       position = position < 0 ? position : endOfValue(in, position);
       if (position < 0) {
         return false;

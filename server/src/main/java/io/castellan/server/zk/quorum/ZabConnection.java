@@ -39,7 +39,10 @@ import org.slf4j.LoggerFactory;
 final class ZabConnection extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(ZabConnection.class);
 
-  /** The packet size limit before FOLLOWERINFO or OBSERVERINFO, which is under 50 bytes. */
+  /**
+   * The packet size limit until the learner has sent FOLLOWERINFO or OBSERVERINFO. Those packets
+   * are under 50 bytes.
+   */
   private static final int MAX_FIRST_PACKET_BYTES = 1024;
 
   /** The packet size limit before UPTODATE, while the learner cannot forward client requests. */

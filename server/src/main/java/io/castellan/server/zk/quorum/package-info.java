@@ -3,8 +3,8 @@
  * to its clients and files when its role changes.
  *
  * <p>{@link io.castellan.server.zk.quorum.QuorumPeer} drives the Zab and election state machines.
- * It feeds them messages and the time and executes their steps, using the transaction log and
- * snapshot lanes for disk steps.
+ * It feeds them messages and the time and executes the actions that they return, using the txnlog
+ * and snapshot lanes for disk I/O.
  *
  * <p>Surprising decision: every member keeps its quorum port open, whether or not it leads, and
  * holds a learner's first packet until its own election ends. A learner often learns the result

@@ -35,7 +35,7 @@ public final class DeletedZkDataFileMonitor {
     this.requestSnapshot = requestSnapshot;
   }
 
-  /** Starts the periodic check. On the txnlog lane. */
+  /** Starts the periodic check. Called on the txnlog lane. */
   public void start() {
     txnLogLane.schedule(
         INTERVAL_MS,

@@ -34,7 +34,7 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
   }
 
   /**
-   * Creates the sink.
+   * Creates the loader.
    *
    * @param onReplayed receives each replayed transaction
    */

@@ -31,12 +31,14 @@ final class PreallocatedTxnLog {
   private final Executor executor;
 
   /**
-   * Owned by the executor while {@link #requested} is true and this is 0, and by the txnlog lane
-   * otherwise.
+   * The size of the finished file, or 0. The executor owns the file while {@link #requested} is
+   * true and this field is 0; the txnlog lane owns it otherwise.
    */
   private volatile long zeroedBytes;
 
-  /** Owned by the txnlog lane. */
+  /**
+   * Whether a preallocation has been started and its file not yet taken. Owned by the txnlog lane.
+   */
   private boolean requested;
 
   /**

@@ -100,7 +100,10 @@ final class RequiredSnapshotAndLogTracker {
     }
   }
 
-  /** An unreadable file means that the gap may be anywhere. */
+  /**
+   * Reads the zxid from the gap file, or 0 if there is no file. A corrupt file yields {@link
+   * Long#MAX_VALUE}, because the gap may then be anywhere.
+   */
   private static long readGap(ZkDataDirLayout layout) {
     CheckpointFile file = gapFile(layout);
     String text = file.read();

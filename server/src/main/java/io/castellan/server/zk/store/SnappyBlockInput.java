@@ -13,10 +13,13 @@ import org.xerial.snappy.Snappy;
  * and recovery would not fall back to an older snapshot.
  */
 final class SnappyBlockInput extends InputStream {
-  /** The magic, which {@link IncompleteZkSnapshotDetector} checks, and two version numbers. */
+  /**
+   * The size of the stream header: the magic, which {@link IncompleteZkSnapshotDetector} checks,
+   * and two version numbers.
+   */
   private static final int HEADER_BYTES = 16;
 
-  /** Apache ZooKeeper and Castellan write blocks of 32 KiB. */
+  /** The largest accepted block. Apache ZooKeeper and Castellan write blocks of 32 KiB. */
   private static final int MAX_BLOCK_BYTES = 1 << 20;
 
   private final DataInputStream in;

@@ -29,7 +29,7 @@ public interface SnapshotAndTxnVisitor {
    * Loads one node from the snapshot. Parents come before their children.
    *
    * @param path the node's path; {@code /} for the root
-   * @param data the node's data, which the sink may keep
+   * @param data the node's data, which the visitor may keep
    * @param acl the ACL; nodes with the same ACL ID share one list
    */
   void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat);

@@ -102,14 +102,14 @@ public final class TxnLog implements ZkTxnLogWriter {
     return volumes;
   }
 
-  /** Rolls if another process has truncated the open file. */
+  /** Rolls the log if another process has truncated the open file. */
   void rollIfTruncated() {
     if (failure == null && file != null && wasTruncated(file)) {
       roll();
     }
   }
 
-  /** Rolls, unless the log has failed. */
+  /** Rolls the log, unless an earlier I/O error has made it unusable. */
   void rollIfUsable() {
     if (failure == null) {
       roll();
@@ -250,9 +250,10 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * The size does not show a truncation, because the next write extends the file again and leaves
-   * zeros before it. So this reads the byte that ended the last entry at the previous check, and
-   * the one that ends it now.
+   * Returns whether another process has truncated the open file. The size does not show this,
+   * because the next write extends the file again and leaves zeros before it. The method therefore
+   * reads the end byte of the last entry, both at the previous check's position and at the current
+   * one.
    */
   private boolean wasTruncated(AppendOnlyFile current) {
     truncated |=
@@ -274,7 +275,9 @@ public final class TxnLog implements ZkTxnLogWriter {
     }
   }
 
-  /** Recovery would refuse a log with a hole. Under another name it counts as deleted. */
+  /**
+   * Renames a truncated log so that it counts as deleted. Recovery would refuse a log with a hole.
+   */
   private static void quarantine(Path path) {
     if (Files.exists(path)) {
       Path target = path.resolveSibling("truncated-" + path.getFileName());

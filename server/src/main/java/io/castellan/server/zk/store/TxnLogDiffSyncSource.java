@@ -24,7 +24,10 @@ public final class TxnLogDiffSyncSource {
   private final double sizeFactor;
   private final LongSupplier lostThroughZxid;
 
-  /** A read failed somewhere before this zxid. */
+  /**
+   * Learners below this zxid are not synced from the logs, because a read failed somewhere before
+   * it.
+   */
   private long unreadableBeforeZxid;
 
   /**
@@ -63,7 +66,10 @@ public final class TxnLogDiffSyncSource {
     }
   }
 
-  /** As in Apache ZooKeeper, the file in which reading starts does not count toward the limit. */
+  /**
+   * Returns whether the logs after {@code zxid} are small enough for a DIFF sync. As in Apache
+   * ZooKeeper, the file in which reading starts does not count toward the limit.
+   */
   private boolean isWithinSizeLimit(long zxid) {
     double limitBytes = sizeFactor * newestSnapshotBytes();
     long bytes = 0;

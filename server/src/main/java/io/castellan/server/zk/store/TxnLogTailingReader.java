@@ -16,7 +16,7 @@ final class TxnLogTailingReader implements AutoCloseable {
   private SlidingFileReadBuffer window;
   private long position = TxnLogFormat.HEADER_BYTES;
 
-  /** Creates a cursor at the start of the given file. */
+  /** Creates a reader positioned at the first entry of the given file. */
   TxnLogTailingReader(ZkDataDirLayout layout, ZkDataDirLayout.ZxidFile first, int maxLengthBytes) {
     this.layout = layout;
     this.maxLengthBytes = maxLengthBytes;

@@ -81,7 +81,8 @@ final class TxnLogTornWriteDetector {
    */
   private boolean hasZeroedSector(long from, long until) {
     long end = from - from % TxnLogFormat.SECTOR_BYTES + TxnLogFormat.SECTOR_BYTES;
-    // A checksum is never 0, although the upper half of its field is.
+    // Eight leading zeros prove that the entry was zeroed: the upper half of the checksum field is
+    // always 0, but the checksum never is.
     if (end - from >= Long.BYTES && end <= until && scanner.firstNonZero(from, end) < 0) {
       return true;
     }

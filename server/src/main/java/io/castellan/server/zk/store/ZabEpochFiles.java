@@ -21,7 +21,10 @@ public final class ZabEpochFiles {
   private static final Logger log = LoggerFactory.getLogger(ZabEpochFiles.class);
   private static final int EPOCH_SHIFT = 32;
 
-  /** A marker that 3.4 keeps between writing a new epoch's snapshot and writing currentEpoch. */
+  /**
+   * The marker file that ZooKeeper 3.4 keeps between writing a new epoch's snapshot and writing
+   * currentEpoch.
+   */
   private static final String UPDATING = "updatingEpoch";
 
   private final Path updating;
@@ -119,7 +122,8 @@ public final class ZabEpochFiles {
    */
   private long recoverInterruptedEpoch(long logEpoch, long currentEpoch, long acceptedEpoch) {
     if (Files.exists(updating)) {
-      return logEpoch; // ZOOKEEPER-1653
+      // ZooKeeper 3.4 crashed between writing the snapshot and currentEpoch (ZOOKEEPER-1653)
+      return logEpoch;
     }
     if (acceptedEpoch >= logEpoch) {
       // A learner logs the history of an accepted epoch before it writes currentEpoch. The log is
@@ -129,7 +133,8 @@ public final class ZabEpochFiles {
     }
     long interrupted = interruptedCurrentEpoch().orElse(-1);
     if (interrupted >= logEpoch) {
-      return interrupted; // ZOOKEEPER-2307
+      // a crash left the new currentEpoch in the temporary file (ZOOKEEPER-2307)
+      return interrupted;
     }
     throw StorageException.corrupt(
         current.path(),

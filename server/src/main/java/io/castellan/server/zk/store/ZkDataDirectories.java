@@ -188,7 +188,10 @@ public final class ZkDataDirectories implements AutoCloseable {
     return store;
   }
 
-  /** Creates the directories and the epoch files again if they were deleted. On the txnlog lane. */
+  /**
+   * Creates the directories and the epoch files again if they were deleted. Called on the txnlog
+   * lane.
+   */
   void restoreDerivedFiles() {
     txnLog.volumes().ensureDirectories();
     if (epochs != null) {

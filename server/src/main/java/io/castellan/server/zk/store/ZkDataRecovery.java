@@ -43,7 +43,7 @@ public final class ZkDataRecovery {
   /**
    * The outcome of a recovery.
    *
-   * @param lastZxid the last zxid passed to the sink, or 0 if there is none
+   * @param lastZxid the last zxid passed to the visitor, or 0 if there is none
    * @param snapshot the snapshot that was loaded. If null, {@code beginLoad} was not called and the
    *     caller writes an initial snapshot
    * @param replayedCount the number of replayed transactions
@@ -54,7 +54,7 @@ public final class ZkDataRecovery {
       long lastZxid, @Nullable Path snapshot, long replayedCount, long snapshotMs, long replayMs) {}
 
   /**
-   * Reads the directory into a sink and truncates torn tails, so that logging can continue.
+   * Reads the directory into a visitor and truncates torn tails, so that logging can continue.
    *
    * @throws StorageException if the directory cannot be read, or transactions are corrupt or
    *     missing; the message gives the file and position
@@ -142,8 +142,9 @@ public final class ZkDataRecovery {
   }
 
   /**
-   * The snapshot before the first transaction holds the empty tree, so nothing is lost with it. A
-   * large or partly readable file of that name may be a restored backup, and does not count.
+   * Returns whether the file is an empty or zeroed {@code snapshot.0}. That snapshot holds only the
+   * empty tree, so no data is lost with it. A large or partly readable file of that name may be a
+   * restored backup, and does not count.
    */
   private static boolean isBlankInitialSnapshot(ZkDataDirLayout.ZxidFile snapshot) {
     try {
@@ -172,7 +173,10 @@ public final class ZkDataRecovery {
     return lastZxid >= zxid;
   }
 
-  /** ZOOKEEPER-2325: a log whose snapshots were lost would recover only part of the tree. */
+  /**
+   * Fails if a log has entries although there is no snapshot, because the log alone may recover
+   * only part of the tree (ZOOKEEPER-2325).
+   */
   private void checkNoLogsWithoutSnapshot(List<ZkDataDirLayout.ZxidFile> logs) {
     for (ZkDataDirLayout.ZxidFile file : logs) {
       try (TxnLogFileReader reader = new TxnLogFileReader(file.path(), config.maxLengthBytes())) {

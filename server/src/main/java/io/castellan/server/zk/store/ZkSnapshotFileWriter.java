@@ -44,7 +44,10 @@ public final class ZkSnapshotFileWriter {
   private final JuteWriter jute = new JuteWriter(pending);
   private final Map<AclKey, Long> aclIds = new LinkedHashMap<>();
 
-  /** Comparable, so that the map stays logarithmic for lists chosen to have equal hash codes. */
+  /**
+   * A map key for an ACL list. It is comparable so that lookups stay logarithmic even if a client
+   * chooses lists with equal hash codes.
+   */
   private record AclKey(List<Acl> acl) implements Comparable<AclKey> {
     @Override
     public int compareTo(AclKey other) {
@@ -205,7 +208,10 @@ public final class ZkSnapshotFileWriter {
     return acl == Acl.OPEN || acl.equals(Acl.OPEN);
   }
 
-  /** Writes the checksum of everything before it, earlier seals included. */
+  /**
+   * Writes a seal: the checksum of everything written so far, including earlier seals, followed by
+   * the end marker.
+   */
   private void seal() throws IOException {
     flush();
     jute.writeLong(adler.getValue());

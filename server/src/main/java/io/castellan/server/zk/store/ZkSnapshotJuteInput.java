@@ -136,7 +136,7 @@ final class ZkSnapshotJuteInput {
     }
   }
 
-  /** Reads until the buffer holds the wanted number of bytes or the stream ends. */
+  /** Reads until the buffer holds at least the given number of bytes or the stream ends. */
   private void fill(int wanted) throws IOException {
     if (end - next >= wanted) {
       return;

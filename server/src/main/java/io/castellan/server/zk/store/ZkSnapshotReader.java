@@ -58,13 +58,13 @@ public final class ZkSnapshotReader {
   }
 
   /**
-   * Reads a snapshot into a sink.
+   * Reads a snapshot into a visitor.
    *
    * @param maxLengthBytes the largest path or data to accept; see {@link
    *     io.castellan.zk.protocol.jute.JuteLimits#maxLengthBytes}
    * @param nanoTime a monotonic clock for progress logging
-   * @throws JuteException if the file is corrupt, in which case the sink may have received part of
-   *     it
+   * @throws JuteException if the file is corrupt, in which case the visitor may have received part
+   *     of it
    * @throws StorageException if the file cannot be read
    */
   public static void read(

@@ -10,7 +10,7 @@ interface CliToolBody {
   void run() throws ZkToolException, IOException;
 
   /**
-   * Runs the action and prints any failure as one line.
+   * Runs the tool's body and prints any failure as one line.
    *
    * @return 0 on success, the exit code of a {@link ZkToolException}, or 1 for an I/O error
    */

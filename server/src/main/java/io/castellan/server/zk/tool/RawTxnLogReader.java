@@ -144,7 +144,7 @@ final class RawTxnLogReader implements AutoCloseable {
     if (in.readInt() != TxnLogFormat.MAGIC) {
       throw new ZkToolException(EXIT_NO_LOG, "Invalid magic number for " + path.getFileName());
     }
-    in.readInt(); // every release ignores the version
+    in.readInt(); // skip the format version, which every Apache ZooKeeper release ignores
     return in.readLong();
   }
 

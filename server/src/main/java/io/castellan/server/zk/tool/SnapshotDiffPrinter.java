@@ -163,7 +163,7 @@ final class SnapshotDiffPrinter {
     }
   }
 
-  /** Apache ZooKeeper prints the root as an empty name. */
+  /** Returns the path as Apache ZooKeeper prints it, with an empty name for the root. */
   private static String name(ZnodeSubtreeStats subtree) {
     return subtree.path().equals("/") ? "" : subtree.path();
   }

@@ -4,7 +4,7 @@ import io.castellan.server.zk.store.SnapshotAndTxnVisitor;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.castellan.zk.protocol.txn.TxnDigest;
 
-/** A tree sink that streams over the sessions and nodes of one snapshot without building a tree. */
+/** A visitor that streams over the sessions and nodes of one snapshot without building a tree. */
 interface SnapshotZnodeVisitor extends SnapshotAndTxnVisitor {
   @Override
   default void beginLoad(long zxid) {}

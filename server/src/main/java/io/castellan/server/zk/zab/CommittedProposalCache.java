@@ -7,8 +7,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The most recently committed transactions, kept in memory to sync learners with a DIFF. It
- * outlives role changes because a follower may become leader. Owned by the ensemble lane.
+ * The most recently committed transactions, kept in memory to sync learners with a DIFF (Apache
+ * ZooKeeper's committed log). It outlives role changes because a follower may become leader. Owned
+ * by the ensemble lane.
  */
 public final class CommittedProposalCache {
   private final int maxCount;
@@ -17,7 +18,7 @@ public final class CommittedProposalCache {
   private long lastEvictedZxid;
 
   /**
-   * Creates an empty log.
+   * Creates an empty cache.
    *
    * @param maxCount the number of transactions to retain ({@code zookeeper.commitLogCount})
    */
@@ -42,8 +43,8 @@ public final class CommittedProposalCache {
   }
 
   /**
-   * Returns the last committed zxid. It is ahead of {@code treeZxid} while the steps that apply
-   * transactions wait for the disk.
+   * Returns the last committed zxid. It is ahead of {@code treeZxid} while the actions that apply
+   * transactions are queued behind a disk operation.
    */
   long committedZxid(long treeZxid) {
     return Math.max(treeZxid, lastAddedZxid);
@@ -58,12 +59,12 @@ public final class CommittedProposalCache {
     return txns.isEmpty();
   }
 
-  /** Returns the oldest retained zxid. The log must not be empty. */
+  /** Returns the oldest retained zxid. The cache must not be empty. */
   long firstZxid() {
     return txns.element().zxid();
   }
 
-  /** Returns the newest retained zxid. The log must not be empty. */
+  /** Returns the newest retained zxid. The cache must not be empty. */
   long lastZxid() {
     return txns.getLast().zxid();
   }

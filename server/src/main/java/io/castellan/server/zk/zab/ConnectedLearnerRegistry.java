@@ -44,7 +44,7 @@ public final class ConnectedLearnerRegistry {
     return null;
   }
 
-  /** Returns a copy, so that learners can be removed during iteration. */
+  /** Returns a copy of the connected learners, so that they can be removed during iteration. */
   Collection<ConnectedLearner> all() {
     return List.copyOf(byConnection.values());
   }
@@ -62,7 +62,10 @@ public final class ConnectedLearnerRegistry {
     return (int) syncingLearners(snap).count();
   }
 
-  /** Returns whether another observer sync of this category (SNAP or not) would be too many. */
+  /**
+   * Returns whether the limit on concurrent observer syncs is reached. SNAP syncs have one limit;
+   * DIFF and TRUNC syncs share another.
+   */
   boolean isAtObserverSyncLimit(LearnerSyncPlan.Kind kind) {
     long syncing =
         syncingLearners(kind == LearnerSyncPlan.Kind.SNAP)

@@ -19,7 +19,8 @@ public final class ForeignEpochDetector {
   /**
    * Records that a leader proposed an epoch lower than this server's currentEpoch.
    *
-   * @return whether the symptom has lasted long enough to be conclusive
+   * @return whether this has kept happening for long enough to conclude that the data belongs to
+   *     another ensemble
    */
   public boolean onStaleLeaderEpoch(long nowMs) {
     if (!suspected || nowMs - lastSeenMs > limitMs) {
@@ -30,7 +31,7 @@ public final class ForeignEpochDetector {
     return nowMs - firstSeenMs > limitMs;
   }
 
-  /** Clears the suspicion once this server has joined a leader. */
+  /** Discards the recorded stale-epoch observations once this server has joined a leader. */
   public void reset() {
     suspected = false;
   }

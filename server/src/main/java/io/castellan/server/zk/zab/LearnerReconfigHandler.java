@@ -130,8 +130,8 @@ public final class LearnerReconfigHandler {
    * Activates a committed reconfig.
    *
    * @param next the designated leader
-   * @param applied the steps that apply the transaction
-   * @return all steps to execute, in order
+   * @param applied the actions that apply the transaction
+   * @return all actions to execute, in order
    */
   List<ZabAction> onCommitted(LoggedTxn txn, long next, List<ZabAction> applied) {
     List<ZabAction> steps = new ArrayList<>();
@@ -165,7 +165,10 @@ public final class LearnerReconfigHandler {
     return isObserver(before.find(serverId)) != isObserver(quorumConfig.active().find(serverId));
   }
 
-  /** A server that is absent from the config is a non-voting follower, not an observer. */
+  /**
+   * Returns whether the server line describes an observer. A server that is absent from the config
+   * is a non-voting follower, not an observer.
+   */
   private static boolean isObserver(@Nullable ServerLine line) {
     return line != null && line.observer();
   }

@@ -91,8 +91,8 @@ public final class LearnerSyncReceiver {
   }
 
   /**
-   * Persists only snapshots. currentEpoch is not written either, because it would claim a history
-   * that is not on disk.
+   * Stops logging transactions, so that only snapshots are persisted. currentEpoch is not written
+   * either, because it would claim a history that is not on disk.
    */
   void disableTxnLog() {
     txnLogEnabled = false;
@@ -240,8 +240,9 @@ public final class LearnerSyncReceiver {
   }
 
   /**
-   * An Apache ZooKeeper leader queues a learner's proposals first and keeps applying them until it
-   * serializes the snapshot, so the snapshot may already contain them.
+   * Returns whether the received snapshot already contains the message's transaction. An Apache
+   * ZooKeeper leader queues a learner's proposals first and keeps applying them until it serializes
+   * the snapshot.
    */
   private boolean isInSnapshot(ZabMessage message) {
     return message instanceof ZabMessage.TxnMessage txnMessage && txnMessage.zxid() <= snapshotZxid;
@@ -274,7 +275,10 @@ public final class LearnerSyncReceiver {
     return List.of();
   }
 
-  /** Checks that there is no zxid gap within an epoch (ZOOKEEPER-4925). */
+  /**
+   * Advances the last zxid to this transaction, and returns whether it followed without a gap
+   * within the epoch (ZOOKEEPER-4925).
+   */
   private boolean isNext(LoggedTxn txn) {
     boolean next =
         txn.zxid() > lastZxid

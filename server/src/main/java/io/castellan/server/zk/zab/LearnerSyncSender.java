@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * committed in the meantime are sent from memory.
  *
  * <p>The tree may lag behind the last commit, because a {@link ZabAction.ActivateConfig} that waits
- * for the disk blocks the steps that apply transactions. The other learners already have those
+ * for the disk blocks the actions that apply transactions. The other learners already have those
  * commits and they are never resent, so a learner that connects at that moment must receive them as
  * part of its sync.
  */

@@ -8,8 +8,8 @@ package io.castellan.server.zk.zab;
  * @param currentEpoch the epoch of the last NEWLEADER that it accepted, as persisted
  * @param lastZxid the last zxid in its log, which is also the last zxid in its tree
  * @param oldestZxid the zxid of its oldest snapshot, before which it cannot truncate
- * @param needsFullSync whether it received a TRUNC that it could not apply and so needs the
- *     leader's entire history
+ * @param needsFullSync whether it needs the leader's entire history, after a TRUNC that it could
+ *     not apply or a digest mismatch
  */
 public record PeerEpochAndZxidState(
     long serverId,

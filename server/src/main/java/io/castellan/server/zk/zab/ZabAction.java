@@ -7,9 +7,10 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
 
 /**
- * An action that a role requires. Steps execute in the order in which the role returns them, across
- * calls, and <em>a step that waits for the disk blocks all later steps</em>. A message that follows
- * a file write is therefore not sent until that file is durable.
+ * An action that a Zab role asks its driver to execute. Actions execute in the order in which the
+ * role returns them, across calls, and <em>an action that waits for the disk blocks all later
+ * actions</em>. A message that follows a file write is therefore not sent until that file is
+ * durable.
  */
 public sealed interface ZabAction {
   /**
@@ -30,25 +31,27 @@ public sealed interface ZabAction {
   /** Applies a transaction from the leader, after which its client may get a response. */
   record Apply(LoggedTxn txn) implements ZabAction {}
 
-  /** Fsyncs the transaction log. Blocks later steps. */
+  /** Fsyncs the transaction log. Blocks later actions. */
   record Fsync() implements ZabAction {}
 
-  /** Persists acceptedEpoch. Blocks later steps. */
+  /** Persists acceptedEpoch. Blocks later actions. */
   record WriteAcceptedEpoch(long epoch) implements ZabAction {}
 
-  /** Persists currentEpoch. Blocks later steps. */
+  /** Persists currentEpoch. Blocks later actions. */
   record WriteCurrentEpoch(long epoch) implements ZabAction {}
 
-  /** Discards all transactions after {@code zxid} from the log and the tree. Blocks later steps. */
+  /**
+   * Discards all transactions after {@code zxid} from the log and the tree. Blocks later actions.
+   */
   record TruncateTo(long zxid) implements ZabAction {}
 
-  /** Replaces the log and the tree with the leader's snapshot. Blocks later steps. */
+  /** Replaces the log and the tree with the leader's snapshot. Blocks later actions. */
   record InstallSnapshot(ZkSnapshotState image) implements ZabAction {}
 
-  /** Persists a proposed config. Blocks later steps. */
+  /** Persists a proposed config. Blocks later actions. */
   record WriteNextConfig(Membership next) implements ZabAction {}
 
-  /** Persists a config as the active one. Blocks later steps. */
+  /** Persists a config as the active one. Blocks later actions. */
   record ActivateConfig(Membership active) implements ZabAction {}
 
   /**
@@ -60,7 +63,7 @@ public sealed interface ZabAction {
   record Send(List<Long> to, ZabMessage message) implements ZabAction {}
 
   /**
-   * Searches the transaction log for a zxid without blocking later steps. {@link
+   * Searches the transaction log for a zxid without blocking later actions. {@link
    * ZabRole#onLogSearched} reports the result.
    *
    * @param connection the learner whose last zxid is searched for
@@ -69,7 +72,7 @@ public sealed interface ZabAction {
 
   /**
    * Streams committed transactions from the transaction log to a learner, ahead of any later
-   * message to it. Does not block later steps.
+   * message to it. Does not block later actions.
    *
    * @param afterZxid the learner's last zxid, exclusive
    * @param untilZxid the first zxid not to send, which is also in the log
@@ -93,7 +96,7 @@ public sealed interface ZabAction {
 
   /**
    * Requests the entire history from the next leader, because the local history cannot be truncated
-   * far enough.
+   * far enough or its digest differs from the leader's.
    */
   record RequireFullSync() implements ZabAction {}
 

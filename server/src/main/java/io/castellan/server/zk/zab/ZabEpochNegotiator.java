@@ -32,7 +32,8 @@ final class ZabEpochNegotiator {
    */
   boolean onAcceptedEpoch(long serverId, long acceptedEpoch) {
     if (epoch >= 0) {
-      return false; // late learners get the epoch that was already chosen
+      // the epoch is already chosen, and learners that connect later receive it unchanged
+      return false;
     }
     highestAccepted = Math.max(highestAccepted, acceptedEpoch);
     reported.add(serverId);

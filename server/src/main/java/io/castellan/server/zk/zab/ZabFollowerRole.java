@@ -116,7 +116,8 @@ public final class ZabFollowerRole implements ZabRole {
   }
 
   private List<ZabAction> onProposal(LoggedTxn txn) {
-    if (txn.zxid() != lastZxid + 1) { // ZOOKEEPER-4925
+    if (txn.zxid() != lastZxid + 1) {
+      // a zxid gap means that a proposal was lost (ZOOKEEPER-4925)
       return leave("was proposed after " + Zxid.hex(lastZxid), txn.zxid());
     }
     lastZxid = txn.zxid();
@@ -159,7 +160,8 @@ public final class ZabFollowerRole implements ZabRole {
     }
     List<ZabAction> steps = new ArrayList<>();
     observerMaster.onCommitted(committed, steps);
-    // applied last, because a reconfig may switch this server to another leader
+    // apply after informing the observers, because a reconfig may switch this server to another
+    // leader
     steps.addAll(applied);
     return steps;
   }

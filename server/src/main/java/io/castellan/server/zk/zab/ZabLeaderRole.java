@@ -33,7 +33,7 @@ public final class ZabLeaderRole implements ZabRole {
    * Creates the role.
    *
    * @param tree the data tree, with the whole transaction log applied
-   * @param planners creates the planner, given this role's session check
+   * @param planners creates the transaction preparer, given this role's session validator
    */
   public ZabLeaderRole(
       PeerEpochAndZxidState diskState,

@@ -66,7 +66,8 @@ public final class ZabObserverRole implements ZabRole {
   }
 
   private List<ZabAction> onInform(LoggedTxn txn) {
-    if (txn.zxid() != lastZxid + 1) { // ZOOKEEPER-4925
+    if (txn.zxid() != lastZxid + 1) {
+      // a zxid gap means that a transaction was lost (ZOOKEEPER-4925)
       return List.of(
           new ZabAction.LeaveRole(
               "zxid out of sequence: transaction "

@@ -5,8 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server's current role in the ensemble, as a state machine that turns events into steps. Owned
- * by the ensemble lane.
+ * A server's current role in the ensemble (such as leader, follower or observer), as a state
+ * machine. Each method handles one event, such as a client request or a peer's message, and returns
+ * the {@link ZabAction}s to execute. Owned by the ensemble lane.
  */
 public sealed interface ZabRole
     permits ZkStandaloneRole, ZabLookingRole, ZabLeaderRole, ZabFollowerRole, ZabObserverRole {
@@ -69,8 +70,8 @@ public sealed interface ZabRole
   List<ZabAction> onTick(long nowMs);
 
   /**
-   * Returns the steps that bring the tree up to the end of the log, because a vote carries the last
-   * logged zxid (Zab 1.0). Called after the role has ended and the log is fsynced.
+   * Returns the actions that bring the tree up to the end of the log, because a vote carries the
+   * last logged zxid (Zab 1.0). Called after the role has ended and the log is fsynced.
    */
   List<ZabAction> onRoleEnded();
 

@@ -3,10 +3,10 @@
  * acknowledgements and the time go in, and an ordered list of {@link
  * io.castellan.server.zk.zab.ZabAction}s comes out.
  *
- * <p>This package has no clock, I/O or threads: the ensemble lane drives it and executes the steps.
- * The order of the steps is the protocol. An ACKEPOCH, an ACK or a vote follows the disk steps that
- * make it true, and the executor never lets a step overtake one that waits for the disk. The whole
- * protocol therefore runs in simulation, including crashes between any two steps.
+ * <p>This package has no clock, I/O or threads: the ensemble lane drives it and executes the
+ * actions. The order of the actions is the protocol. An ACKEPOCH, an ACK or a vote follows the disk
+ * writes that make it true, and the executor never lets an action overtake one that waits for the
+ * disk. The whole protocol therefore runs in simulation, including crashes between any two actions.
  *
  * <p>Surprising decisions: a learner buffers the leader's history in memory until NEWLEADER,
  * because a partial history must never be on disk beside a currentEpoch that claims all of it. A

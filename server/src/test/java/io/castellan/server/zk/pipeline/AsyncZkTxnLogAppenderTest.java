@@ -83,7 +83,10 @@ class AsyncZkTxnLogAppenderTest {
     assertEquals(Thread.currentThread(), last);
   }
 
-  /** The next fsync could take seconds, during which an event loop would read no heartbeats. */
+  /**
+   * An fsync can unexpectedly take seconds, and an event loop that ran it would read no heartbeats
+   * meanwhile.
+   */
   @Test
   void quorumMemberAlwaysFsyncsOnTxnLogThread() throws Exception {
     outbound.join(new NoOpStepExecutor());
@@ -112,7 +115,7 @@ class AsyncZkTxnLogAppenderTest {
     public void close() {}
   }
 
-  /** A step executor that puts the server in quorum mode and does nothing. */
+  /** An action executor that puts the server in quorum mode and does nothing. */
   private static final class NoOpStepExecutor implements QuorumZabActionExecutor {
     @Override
     public boolean begin(ZabAction step, Runnable next) {

@@ -65,7 +65,7 @@ class ProposalBatchPolicyTest {
   }
 
   @Test
-  void expectsPipeliningSessionToRepeatItsWriteCount() {
+  void holdsBatchUntilPipeliningSessionSubmitsAsManyWritesAsBefore() {
     plan(ALICE);
     plan(ALICE);
     plan(BOB);

@@ -17,7 +17,7 @@ class DeadlineTimerTest {
     deadlineMs = Long.MAX_VALUE;
   }
 
-  /** Every vote from a flooding peer postpones the deadline. */
+  /** Models an election in which every vote from a flooding peer postpones the deadline. */
   @Test
   void usesOneTimerForRepeatedlyPostponedDeadline() {
     for (int i = 0; i < 1000; i++) {

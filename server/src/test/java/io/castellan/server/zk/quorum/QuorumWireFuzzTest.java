@@ -124,14 +124,18 @@ class QuorumWireFuzzTest implements FuzzTarget {
   }
 
   /**
-   * Looks for the first byte of a surrogate or a replacement character. As in Apache ZooKeeper,
-   * text outside the Basic Multilingual Plane does not survive Jute, and invalid UTF-8 grows.
+   * Returns whether the packet may contain a surrogate or a replacement character, judging by their
+   * first UTF-8 byte. As in Apache ZooKeeper, text outside the Basic Multilingual Plane does not
+   * survive Jute, and invalid UTF-8 grows.
    */
   private static boolean mayHaveLossyText(ByteBuf packet) {
     return packet.bytesBefore((byte) 0xed) >= 0 || packet.bytesBefore((byte) 0xef) >= 0;
   }
 
-  /** A list of paths too short to be valid can look like a digest; see {@link CloseSessionTxn}. */
+  /**
+   * Returns whether the message holds a closeSession transaction whose paths are too short to be
+   * valid. Such a list can be mistaken for a digest; see {@link CloseSessionTxn}.
+   */
   private static boolean isAmbiguous(ZabMessage message) {
     LoggedTxn logged = null;
     if (message instanceof ZabMessage.Proposal proposal) {

@@ -73,7 +73,10 @@ class ZabConnectionTest {
     assertFalse(channel.isOpen());
   }
 
-  /** Any peer can send FOLLOWERINFO, but only a synced learner has clients. */
+  /**
+   * Any peer can send FOLLOWERINFO, but only a synced learner has clients whose large requests it
+   * needs to forward.
+   */
   @Test
   void disconnectsLearnerThatSendsLargeRequestBeforeUpToDate() {
     sendFollowerInfo();
@@ -98,7 +101,10 @@ class ZabConnectionTest {
     assertTrue(connection.takeProgress());
   }
 
-  /** The socket buffers of a hung learner accept pings for a long time. */
+  /**
+   * Pings prove nothing, because the socket buffers of a hung learner keep accepting them for a
+   * long time.
+   */
   @Test
   void writtenPingsDoNotCountAsProgress() {
     sendFollowerInfo();
@@ -111,7 +117,10 @@ class ZabConnectionTest {
     assertFalse(connection.takeProgress());
   }
 
-  /** A sync may take hours, during which a busy leader would run out of memory. */
+  /**
+   * A sync may take hours, and without a limit the proposals queued meanwhile would exhaust a busy
+   * leader's memory.
+   */
   @Test
   void disconnectsSyncingLearnerWhenTooManyProposalsAreQueued() {
     channel.pipeline().addLast(new StuckWrites());

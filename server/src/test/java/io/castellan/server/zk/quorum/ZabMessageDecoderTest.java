@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class ZabMessageDecoderTest {
   private static final int MAX_BYTES = 1 << 20;
 
-  /** An observer master forwards the request and lets the leader reject it. */
+  /** An observer master forwards a request that it cannot decode and lets the leader reject it. */
   @Test
   void forwardsMalformedRequestUnchanged() {
     ByteBuf data = Unpooled.buffer();

@@ -239,7 +239,10 @@ class ApacheZkFileFormatTest {
     return tree;
   }
 
-  /** Apache ZooKeeper's tree stores the root under two paths. */
+  /**
+   * Returns the number of distinct nodes. Apache ZooKeeper's own count is one higher, because its
+   * tree stores the root under two paths.
+   */
   private static int nodeCount(DataTree tree) {
     return tree.getNodeCount() - 1;
   }

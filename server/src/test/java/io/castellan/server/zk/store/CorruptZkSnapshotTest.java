@@ -17,7 +17,10 @@ class CorruptZkSnapshotTest {
 
   @TempDir Path directory;
 
-  /** A negative and a huge compressed length, and a huge and a negative expanded length. */
+  /**
+   * The four blocks have a negative compressed length, a huge compressed length, a huge
+   * uncompressed length and a negative uncompressed length.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"8000000000", "7f00000000", "00000005f0ffffff07", "00000005ffffffff0f"})
   void recoverySkipsSnappySnapshotWithBadBlockLength(String block) throws IOException {

@@ -23,7 +23,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Recovering from lost files must not lead to a wrong history or to writes on another volume. */
+/**
+ * Tests that recovery from deleted data files neither produces a wrong history nor writes to
+ * another volume.
+ */
 class LostZkDataFilesTest {
   private static final long EPOCH_1 = 1L << 32;
   private static final long EPOCH_2 = 2L << 32;

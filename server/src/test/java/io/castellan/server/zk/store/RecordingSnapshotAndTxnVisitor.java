@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A tree sink that records what it receives and can serve it as a snapshot source. */
+/**
+ * A visitor that records the snapshot and transactions it receives, and can also serve as a
+ * snapshot source.
+ */
 final class RecordingSnapshotAndTxnVisitor implements SnapshotAndTxnVisitor, ZkSnapshotSource {
   record Node(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {}
 

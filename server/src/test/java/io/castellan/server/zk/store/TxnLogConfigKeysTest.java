@@ -53,7 +53,7 @@ class TxnLogConfigKeysTest {
   void countsFsyncsSlowerThanWarningThreshold() {
     assertEquals(0, writeTen(Map.of()).log().slowFsyncCount());
     assertEquals(
-        10 + 1, // plus the fsync on close
+        10 + 1, // ten explicit fsyncs plus the one on close
         writeTen(Map.of("fsync.warningthresholdms", "599")).log().slowFsyncCount());
     assertEquals(0, writeTen(Map.of("fsync.warningthresholdms", "600")).log().slowFsyncCount());
   }

@@ -150,7 +150,7 @@ class ZkDataDirectoriesTest {
     logger.addAppender(lines);
     try {
       AtomicLong nanos = new AtomicLong();
-      // per clock read, which happens every 1024 nodes
+      // the clock advances by this step on each read, and the reader reads it every 1024 nodes
       long step = TimeUnit.SECONDS.toNanos(3);
       new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> nanos.addAndGet(step))
           .recover(new RecordingSnapshotAndTxnVisitor());

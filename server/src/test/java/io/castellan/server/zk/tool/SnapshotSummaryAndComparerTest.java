@@ -59,7 +59,7 @@ class SnapshotSummaryAndComparerTest {
   }
 
   @Test
-  void summaryMatchesApache() throws Exception {
+  void snapshotSummaryOutputMatchesApache() throws Exception {
     for (String start : List.of("/", "/a", "/a/b/c", "/z/x")) {
       for (int depth = 0; depth < 4; depth++) {
         int maxDepth = depth;
@@ -83,7 +83,7 @@ class SnapshotSummaryAndComparerTest {
   }
 
   @Test
-  void comparisonMatchesApache() throws Exception {
+  void snapshotComparerOutputMatchesApache() throws Exception {
     for (List<String> thresholds :
         List.of(
             List.of("-b", "0", "-n", "0"),
@@ -95,7 +95,7 @@ class SnapshotSummaryAndComparerTest {
   }
 
   @Test
-  void interactiveComparisonMatchesApache() throws Exception {
+  void interactiveSnapshotComparerOutputMatchesApache() throws Exception {
     List<String> interactive = List.of("-b", "5", "-n", "1", "-i");
     assertComparisonMatchesApache(
         before, after, interactive, "\n\n/a\n/gone\n/nowhere\n7\nx\n1\n\n\n\n\n\n\n\n");

@@ -108,7 +108,7 @@ class TxnLogToolTest {
   }
 
   @Test
-  void fixesChecksums() throws IOException {
+  void recoveryModeFixesBadChecksumsLikeApache() throws IOException {
     Path broken = broken();
     Path fixed = sibling(broken, ".fixed");
     for (String flags : List.of("ry", "rvy")) {

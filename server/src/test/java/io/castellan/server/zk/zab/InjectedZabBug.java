@@ -14,7 +14,7 @@ enum InjectedZabBug {
   SKIPS_ACCEPTED_EPOCH_FSYNC,
   /** currentEpoch is written without an fsync. */
   SKIPS_CURRENT_EPOCH_FSYNC,
-  /** Messages are sent without waiting for preceding disk steps (ZOOKEEPER-3911). */
+  /** Messages are sent without waiting for the preceding disk writes (ZOOKEEPER-3911). */
   SENDS_WITHOUT_WAITING,
   /** TRUNC changes only the tree, so the truncated transactions return after a crash. */
   SKIPS_LOG_TRUNCATION,

@@ -37,7 +37,10 @@ final class SimulatedEnsemble {
   final List<SimulatedZabServer> servers = new ArrayList<>();
   final SimulatedNetwork<Object> links;
 
-  /** Small, so that learners quickly fall behind the committed log. */
+  /**
+   * The size of the committed log. It is small, so that lagging learners soon need a sync from the
+   * transaction log or a snapshot.
+   */
   final int commitLogCount;
 
   final boolean forceSnapshotSync;
@@ -199,7 +202,9 @@ final class SimulatedEnsemble {
 
   /** Periodically reconfigures to a random set of servers and roles with at least two voters. */
   private void reconfigureNow() {
-    if (faultsStopped) { // a server that missed a reconfig must rejoin without another one
+    if (faultsStopped) {
+      // stop reconfiguring: a server that missed a reconfig must rejoin without the help of another
+      // one
       return;
     }
     StringBuilder lines = new StringBuilder();

@@ -28,9 +28,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A complete server without sockets or files. The election, the roles, the planner and the tree are
- * the real ones; the code that drives them is simulated, on a disk that can lose writes that were
- * not fsynced.
+ * A complete server without sockets or files. The election, the roles, the transaction preparer and
+ * the tree are the real ones; the code that drives them is simulated, on a disk that can lose
+ * writes that were not fsynced.
  */
 final class SimulatedZabServer implements SimulatedHost.Program {
   static final QuorumTimeouts TIMES = new QuorumTimeouts(200, 10, 5);
@@ -315,7 +315,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     execute(role.onRequest(request, host.nowMs()));
   }
 
-  // Steps.
+  // Execution of Zab actions.
 
   private void execute(List<ZabAction> newSteps) {
     if (cluster.mutation == InjectedZabBug.WRITES_EPOCH_BEFORE_HISTORY) {
@@ -345,7 +345,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     stepping = false;
   }
 
-  /** Executes a step. Returns false if it was handed to the disk and later steps must wait. */
+  /** Executes an action. Returns false if it was handed to the disk and later actions must wait. */
   private boolean tryExecute(ZabAction step) {
     if (step instanceof ZabAction.LogPlanned planned) {
       append(planned.txn().txn());
@@ -461,7 +461,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       host.after(0, () -> execute(role.onFsynced(txn.zxid())));
     }
     if (!serving && cluster.mutation == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
-      return; // the fsync comes with the next client write
+      return; // the injected bug: the history is not fsynced until the next client write
     }
     fsync();
   }
@@ -491,7 +491,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return log.isEmpty() ? NEVER : log.get(log.size() - 1).zxid();
   }
 
-  /** Mirrors the real transaction log search, where the first zxid of an epoch has no log entry. */
+  /**
+   * Returns whether a learner at this zxid can be synced from the log. As in the real search, the
+   * first zxid of an epoch counts although it has no log entry.
+   */
   private boolean isLogged(long zxid) {
     List<LoggedTxn> log = disk.log();
     return log.stream().anyMatch(txn -> txn.zxid() == zxid)
@@ -599,7 +602,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     afterSteps(() -> onLeft(next));
   }
 
-  /** Runs the task after all pending steps have executed. */
+  /** Runs the task after all pending actions have been executed. */
   private void afterSteps(Runnable task) {
     if (stepping) {
       host.after(1, () -> afterSteps(task));

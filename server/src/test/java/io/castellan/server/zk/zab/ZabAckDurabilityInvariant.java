@@ -44,7 +44,8 @@ final class ZabAckDurabilityInvariant {
     if (message instanceof ZabMessage.NewLeader newLeader) {
       acked.truncatedZxid = Long.MAX_VALUE;
       if (Zxid.epoch(historyZxid) < newLeader.epoch()) {
-        // otherwise this NEWLEADER goes to a late learner
+        // A history that already contains this epoch belongs to a NEWLEADER for a late learner, and
+        // is not the initial history.
         initialZxidByEpoch.putIfAbsent(newLeader.epoch(), historyZxid);
       }
     } else if (message instanceof ZabMessage.AckEpoch) {
@@ -71,7 +72,7 @@ final class ZabAckDurabilityInvariant {
     }
   }
 
-  /** Records that a TRUNC or SNAP cut a server's history back to {@code zxid}. */
+  /** Records that a TRUNC or SNAP truncated a server's history to {@code zxid}. */
   void onTruncated(long server, long zxid) {
     AckedState acked = of(server);
     acked.zxid = Math.min(acked.zxid, zxid);

@@ -116,7 +116,9 @@ class ZabFollowerRoleTest {
             .toList());
   }
 
-  /** A snapshot transfer may take longer than {@code initLimit}. */
+  /**
+   * A snapshot transfer may take longer than {@code initLimit}, so progress must reset the timeout.
+   */
   @Test
   void doesNotTimeOutWhileSnapshotTransferMakesProgress() {
     receive(new ZabMessage.LeaderInfo(1));
@@ -158,7 +160,10 @@ class ZabFollowerRoleTest {
         List.of(), steps.stream().filter(ZabAction.StartServing.class::isInstance).toList());
   }
 
-  /** ZOOKEEPER-4925: the missing transaction would never be resent. */
+  /**
+   * The follower must resync after a zxid gap, because the leader would never resend the missing
+   * transaction (ZOOKEEPER-4925).
+   */
   @Test
   void leavesLeaderOnZxidGapInProposals() {
     receive(

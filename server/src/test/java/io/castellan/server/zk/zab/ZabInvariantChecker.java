@@ -75,7 +75,7 @@ final class ZabInvariantChecker {
     }
   }
 
-  /** Records that a TRUNC or SNAP cut a server's history back to {@code zxid}. */
+  /** Records that a TRUNC or SNAP truncated a server's history to {@code zxid}. */
   void onTruncated(long server, long zxid) {
     ackedState.onTruncated(server, zxid);
     zxids.resetTo(server, zxid);

@@ -79,7 +79,8 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * Otherwise a leader with a large state to send to its only follower could never be established.
+   * If sync progress did not reset the timeout, a leader with a large state to send to its only
+   * follower could never be established.
    */
   @Test
   void doesNotTimeOutWhileFollowerSyncMakesProgress() {
@@ -142,7 +143,10 @@ class ZabLeaderRoleTest {
     assertEquals(new ZabMessage.Commit(FIRST + 1), sent.get(2));
   }
 
-  /** The tree catches up shortly, so the learner only has to reconnect. */
+  /**
+   * Dropping the learner is harmless: the leader's tree catches up shortly, and the learner
+   * reconnects.
+   */
   @Test
   void dropsLearnerWhenUnappliedCommitsAreNotInCommittedLog() {
     committedLog = new CommittedProposalCache(0);
@@ -155,7 +159,10 @@ class ZabLeaderRoleTest {
     assertEquals(LATE, ((ZabAction.DropLearner) steps.get(0)).connection());
   }
 
-  /** A follower's client may write as soon as the follower has applied its createSession. */
+  /**
+   * A follower's client may write as soon as the follower has applied its createSession, so the
+   * leader must not delay applying that commit.
+   */
   @Test
   void appliesEarlierCommitsBeforePersistingNewConfig() {
     ZabLeaderRole leader =
@@ -189,7 +196,10 @@ class ZabLeaderRoleTest {
         looked, leavesRole(receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, 5, 0))));
   }
 
-  /** The next epoch would overflow and be persisted as a negative number on every server. */
+  /**
+   * Adopting such an acceptedEpoch would make the next epoch overflow and be persisted as a
+   * negative number on every server.
+   */
   @Test
   void dropsLearnerWithImplausibleAcceptedEpoch() {
     ZabLeaderRole leader = newLeader(-1);

@@ -53,7 +53,8 @@ class ZabSimulationTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"NONE", "SKIPS_CONFIG_FSYNC"}) // that bug needs reconfigs
+      // SKIPS_CONFIG_FSYNC needs reconfigs; ReconfigSimulationTest covers it
+      names = {"NONE", "SKIPS_CONFIG_FSYNC"})
   void detectsEveryInjectedBug(InjectedZabBug mutation) {
     AssertionError found = null;
     for (long seed = 1; seed <= 5L * SEEDS && found == null; seed++) {

@@ -37,7 +37,7 @@ final class ZkSessionOwnerTrackerTest {
           });
 
   @Test
-  void noEphemeralNodeOutlivesItsSession() {
+  void rejectsClosedSessionAsEphemeralOwner() {
     owners.setOwner(ENDED, FOLLOWER);
     owners.setRequestConnection(FOLLOWER);
     // The createSession is proposed but not yet committed.

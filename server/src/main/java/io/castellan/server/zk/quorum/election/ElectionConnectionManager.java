@@ -159,7 +159,10 @@ public final class ElectionConnectionManager implements AutoCloseable {
     send(to, message);
   }
 
-  /** Bounds the memory that unknown server IDs can consume. */
+  /**
+   * Drops the last notification for a disconnected server outside the config, to bound the memory
+   * that unknown server IDs can consume.
+   */
   private void forgetUnknownServer(long id) {
     if (!addresses.isMember(id) && !connections.containsKey(id)) {
       lastSent.remove(id);
@@ -207,7 +210,7 @@ public final class ElectionConnectionManager implements AutoCloseable {
         .addListener((ChannelFuture future) -> onConnectCompleted(to, keepConnection, future));
   }
 
-  /** Runs on the event loop. */
+  /** Sends the hello on a new connection, or reports the failed attempt. Runs on the event loop. */
   private void onConnectCompleted(long to, boolean keepConnection, ChannelFuture future) {
     if (!future.isSuccess()) {
       log.debug(
@@ -283,7 +286,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
     }
     ElectionMessage last = lastSent.get(peer);
     if (last != null && !stopped) {
-      write(context, last); // it may have been lost with the previous connection
+      // resend the last notification, which may have been lost with the previous connection
+      write(context, last);
     }
   }
 

@@ -114,7 +114,7 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
     in.skipBytes(Integer.BYTES);
     ByteBuf body = in.readSlice(length);
     if (length >= ElectionMessage.MIN_BYTES) {
-      // Apache ZooKeeper also skips shorter messages
+      // a message below the minimum length is skipped, as in Apache ZooKeeper
       receivedInThisRead = true;
       listener.onMessage(
           peer, ElectionMessage.read(new JuteReader(body, ElectionMessage.MAX_BYTES)));

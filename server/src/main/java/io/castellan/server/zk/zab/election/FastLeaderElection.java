@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One server's side of fast leader election, as a state machine that is reused for successive
- * elections. {@link #lookForLeader} starts an election and must be called first; a step with a
+ * elections. {@link #lookForLeader} starts an election and must be called first; an output with a
  * result ends it. Owned by the ensemble lane.
  *
  * <p>Outgoing notifications are returned as values. The driver calls {@link #onTimer} at {@link
@@ -349,7 +349,8 @@ public final class FastLeaderElection {
   }
 
   /**
-   * Skips the finalize wait if every voter agrees or is unreachable. Apache ZooKeeper always waits.
+   * Returns when to finalize the election: at once if every voter agrees or is unreachable, and
+   * otherwise after the finalize wait. Apache ZooKeeper always waits.
    */
   private long finalizeDeadlineMs(long nowMs) {
     Set<Long> accountedFor = new HashSet<>(roundVotes.agreeing(vote, round));

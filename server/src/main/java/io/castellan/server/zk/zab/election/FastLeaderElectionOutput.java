@@ -11,6 +11,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record FastLeaderElectionOutput(
     List<OutboundElectionNotification> notifications, @Nullable ZabElectionResult result) {
-  /** A step with nothing to send and no result. */
+  /** An output with no notifications to send and no result. */
   public static final FastLeaderElectionOutput NONE = new FastLeaderElectionOutput(List.of(), null);
 }

@@ -13,7 +13,10 @@ import java.util.Map;
  * responds again, endlessly and at network speed.
  */
 final class NonVoterResponseThrottle {
-  /** Shorter than any server's resend interval. */
+  /**
+   * The minimum interval between identical responses, which is shorter than any server's resend
+   * interval.
+   */
   private static final long REPEAT_AFTER_MS = 50;
 
   /** Bounds the memory that unknown server IDs can consume. */

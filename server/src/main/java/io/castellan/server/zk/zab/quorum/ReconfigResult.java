@@ -57,7 +57,7 @@ public record ReconfigResult(KeeperError error, @Nullable Membership membership)
     } catch (ConfigException e) {
       return rejected(KeeperError.BAD_ARGUMENTS);
     } catch (NumberFormatException e) {
-      // the error that Apache ZooKeeper returns
+      // Apache ZooKeeper reports these malformed requests as MARSHALLING_ERROR
       return rejected(KeeperError.MARSHALLING_ERROR);
     }
     if (!multiAddressEnabled && next.servers().stream().anyMatch(s -> s.addresses().size() > 1)) {

@@ -48,7 +48,10 @@ class ElectionConnectionManagerTest {
     return ByteBufUtil.getBytes(out);
   }
 
-  /** The event loops have shut down by then, and a failing lane task would stop the process. */
+  /**
+   * The vote is processed after the event loops have shut down. An exception in that lane task
+   * would stop the process.
+   */
   @Test
   void processesVoteReceivedJustBeforeShutdown() throws IOException {
     int port = FreePorts.free();

@@ -133,7 +133,7 @@ class FastLeaderElectionTest {
   void ignoresEpochWhenComparingVotesFromZooKeeper34() {
     FastLeaderElection election = looking(1, 3);
     ElectionMessage from34Server =
-        // the epoch before the leader was established
+        // a 3.4 server reports the epoch from before the leader was established
         new ElectionMessage(PeerState.FOLLOWING, 3, 9, 3, 6, 0, null);
     assertNull(election.onMessage(2, from34Server, NOW_MS).result());
     assertEquals(

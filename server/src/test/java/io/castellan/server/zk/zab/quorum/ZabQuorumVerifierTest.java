@@ -68,7 +68,8 @@ class ZabQuorumVerifierTest {
         }
       }
       boolean quorum = castellan.isQuorum(set);
-      // Apache ZooKeeper would count an unknown server, but never passes one in
+      // Apache ZooKeeper's verifier would count an unknown server, but its callers never pass one
+      // in
       set.remove((long) UNKNOWN_SERVER);
       assertEquals(apache.containsQuorum(set), quorum, "seed " + seed + " " + set);
       if (quorum) {
@@ -97,7 +98,8 @@ class ZabQuorumVerifierTest {
   }
 
   /**
-   * Such a server may be the only one with every transaction committed under the proposed config.
+   * A server with weight 0 in the active config may be the only one that has every transaction
+   * committed under the proposed config.
    */
   @Test
   void zeroWeightServerIsElectableIfProposedConfigGivesItWeight() {
