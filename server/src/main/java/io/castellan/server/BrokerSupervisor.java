@@ -82,10 +82,10 @@ final class BrokerSupervisor implements AutoCloseable {
     lane.start();
   }
 
-  private Runnable logDirFailureCallback(int failedAttempt) {
+  private Runnable logDirFailureCallback(int startAttempt) {
     return () -> {
       failed = true;
-      lane.execute(() -> onAllLogDirsOffline(failedAttempt));
+      lane.execute(() -> onAllLogDirsOffline(startAttempt));
     };
   }
 

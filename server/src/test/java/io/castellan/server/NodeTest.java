@@ -70,7 +70,7 @@ class NodeTest {
                 "clientPortAddress", "127.0.0.1",
                 "clientPort", "" + port),
             Map.of());
-    Map<String, String> lines = new HashMap<>(brokerLines("127.0.0.1:" + port, "logs"));
+    Map<String, String> lines = new HashMap<>(brokerProps("127.0.0.1:" + port, "logs"));
     lines.put("log.dirs", relative + "/a," + relative + "/b");
     lines.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
     lines.put("advertised.listeners", "PLAINTEXT://localhost:" + kafkaPort);
@@ -176,12 +176,12 @@ class NodeTest {
   void ensembleMemberKeepsServingWhenBrokerLogDirsFail() throws Exception {
     int port = FreePorts.free();
     int kafkaPort = FreePorts.free();
-    Map<String, String> lines = new HashMap<>(brokerLines("localhost:" + port, "logs"));
-    lines.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
-    lines.put("controlled.shutdown.max.retries", "1");
+    Map<String, String> props = new HashMap<>(brokerProps("localhost:" + port, "logs"));
+    props.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
+    props.put("controlled.shutdown.max.retries", "1");
     Path logs = directory.resolve("logs");
     int[] ports = {port, FreePorts.free(), FreePorts.free()};
-    try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(lines));
+    try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(props));
         Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort))) {
       assertFalse(node.hasFailed());
       assertEquals(
@@ -210,7 +210,7 @@ class NodeTest {
     }
     Files.move(logs, directory.resolve("gone"));
     Files.writeString(logs, "no directory");
-    try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(lines))) {
+    try (Node node = Node.start(onlyMember(ports), BrokerConfig.of(props))) {
       assertTrue(node.hasFailed());
       assertEquals(
           "Kafka clients cannot connect until a directory in log.dirs is usable",
@@ -220,9 +220,11 @@ class NodeTest {
         assertTrue(System.nanoTime() < deadline);
       }
     }
-    StartException alone =
-        assertThrows(StartException.class, () -> Node.start(null, BrokerConfig.of(lines)));
-    assertTrue(String.valueOf(alone.getMessage()).contains(logs.toString()), alone.getMessage());
+    StartException brokerOnlyFailure =
+        assertThrows(StartException.class, () -> Node.start(null, BrokerConfig.of(props)));
+    assertTrue(
+        String.valueOf(brokerOnlyFailure.getMessage()).contains(logs.toString()),
+        brokerOnlyFailure.getMessage());
   }
 
   private static void awaitRefused(int port) throws IOException {
@@ -313,10 +315,10 @@ class NodeTest {
   }
 
   private BrokerConfig broker(String zooKeeper, String logs) {
-    return BrokerConfig.of(brokerLines(zooKeeper, logs));
+    return BrokerConfig.of(brokerProps(zooKeeper, logs));
   }
 
-  private Map<String, String> brokerLines(String zooKeeper, String logs) {
+  private Map<String, String> brokerProps(String zooKeeper, String logs) {
     return Map.of(
         "broker.id",
         "1",

@@ -47,8 +47,8 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
   }
 
   private ServerProcess startBroker(int id) {
-    List<String> all = new ArrayList<>(brokerConfig);
-    all.add("broker.id=" + id);
+    List<String> config = new ArrayList<>(brokerConfig);
+    config.add("broker.id=" + id);
     String connect = "127.0.0.1:" + zooKeeperPort;
     return apache
         ? ApacheServerLauncher.kafka(
@@ -56,10 +56,10 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
             directories.get(id),
             ports.get(id),
             connect,
-            all,
+            config,
             BenchmarkMain.KAFKA_JVM)
         : CastellanProcessLauncher.kafka(
-            directories.get(id), ports.get(id), connect, all.toArray(new String[0]));
+            directories.get(id), ports.get(id), connect, config.toArray(new String[0]));
   }
 
   int zooKeeperPort() {

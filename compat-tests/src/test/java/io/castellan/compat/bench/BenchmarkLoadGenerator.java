@@ -90,14 +90,19 @@ final class BenchmarkLoadGenerator implements AutoCloseable {
   }
 
   private CliToolResult produce(
-      String bootstrap, String topic, int records, String acks, String payload, String value) {
+      String bootstrap,
+      String topic,
+      int records,
+      String acks,
+      String payloadOption,
+      String value) {
     return kafka.run(
         ApacheCliTool.PRODUCER_PERF,
         "--topic",
         topic,
         "--num-records",
         Integer.toString(records),
-        payload,
+        payloadOption,
         value,
         "--throughput",
         "-1",

@@ -69,7 +69,7 @@ public final class BenchmarkMain {
       try {
         phases.add(BenchmarkPhase.valueOf(arg.toUpperCase(Locale.ROOT)));
       } catch (IllegalArgumentException e) {
-        System.err.println("Unknown phase: " + arg + ". The phases are " + names());
+        System.err.println("Unknown phase: " + arg + ". The phases are " + phaseNames());
         System.exit(2);
       }
     }
@@ -109,7 +109,7 @@ public final class BenchmarkMain {
     System.setProperty("castellan.command", script);
   }
 
-  private static String names() {
+  private static String phaseNames() {
     return Arrays.stream(BenchmarkPhase.values())
         .map(phase -> phase.name().toLowerCase(Locale.ROOT))
         .collect(Collectors.joining(", "));
@@ -117,7 +117,7 @@ public final class BenchmarkMain {
 
   private void run(Set<BenchmarkPhase> phases) {
     if (phases.contains(BenchmarkPhase.START)) {
-      startupTime();
+      measureStartupTime();
     }
     if (phases.stream().anyMatch(BenchmarkPhase::usesSharedServers)) {
       runSharedServerPhases(phases);
@@ -152,33 +152,33 @@ public final class BenchmarkMain {
       new LargeClusterBenchmark(loadGenerator).run(this::add);
     }
     if (phases.contains(BenchmarkPhase.ENSEMBLE)) {
-      new ZkEnsembleBenchmark(loadGenerator).underLoad(this::add);
+      new ZkEnsembleBenchmark(loadGenerator).measureUnderLoad(this::add);
     }
     if (phases.contains(BenchmarkPhase.ELECTION)) {
-      add(ZkEnsembleBenchmark.elections());
+      add(ZkEnsembleBenchmark.measureElections());
     }
-    ManyPartitionsBenchmark largeLogs = new ManyPartitionsBenchmark(loadGenerator);
+    ManyPartitionsBenchmark manyPartitions = new ManyPartitionsBenchmark(loadGenerator);
     if (phases.contains(BenchmarkPhase.PARTITIONS)) {
-      add(largeLogs.creation());
+      add(manyPartitions.measureCreation());
     }
     if (phases.contains(BenchmarkPhase.RESTART)) {
-      add(largeLogs.restart());
+      add(manyPartitions.measureRestart());
     }
     if (phases.contains(BenchmarkPhase.MANY)) {
-      largeLogs.startupAndMemory().forEach(this::add);
+      manyPartitions.startupAndMemory().forEach(this::add);
     }
     if (phases.contains(BenchmarkPhase.COLD)) {
       new ColdReadBenchmark(loadGenerator).run(this::add);
     }
     LargeDataTreeBenchmark largeTrees = new LargeDataTreeBenchmark(loadGenerator);
     if (phases.contains(BenchmarkPhase.SNAPSHOT)) {
-      add(largeTrees.snapshot());
+      add(largeTrees.measureWritesDuringSnapshots());
     }
     if (phases.contains(BenchmarkPhase.TREE)) {
-      largeTrees.tree().forEach(this::add);
+      largeTrees.measureHeapAndRestart().forEach(this::add);
     }
     if (phases.contains(BenchmarkPhase.WATCH)) {
-      add(largeTrees.watches());
+      add(largeTrees.measureHeapPerWatch());
     }
     System.out.println(BenchmarkResult.HEADER);
     rows.forEach(System.out::println);
@@ -195,17 +195,20 @@ public final class BenchmarkMain {
           case START -> {
             // Startup time has already been measured, on separate servers.
           }
-          case MEMORY -> memory(apache, castellan);
+          case MEMORY -> measureIdleMemory(apache, castellan);
           case GET -> {
-            cpu(apache, castellan, "get", WARM_UP_GETS, GETS, GET_RATE, 0.4);
-            throughput(apache, castellan, "get", GETS);
+            measureCpuPerOperation(apache, castellan, "get", WARM_UP_GETS, GETS, GET_RATE, 0.4);
+            measureThroughput(apache, castellan, "get", GETS);
           }
           case CREATE -> {
-            cpu(apache, castellan, "create", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
-            throughput(apache, castellan, "create", CREATES);
+            measureCpuPerOperation(
+                apache, castellan, "create", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
+            measureThroughput(apache, castellan, "create", CREATES);
           }
-          case SET -> cpu(apache, castellan, "set", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
-          case ALONE -> sequentialGetLatency(apache, castellan);
+          case SET ->
+              measureCpuPerOperation(
+                  apache, castellan, "set", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
+          case ALONE -> measureSequentialGetLatency(apache, castellan);
           case PRODUCE, SMALL, ACKSALL, CONSUME, IDLE -> {
             // SingleBrokerBenchmark runs these phases later.
           }
@@ -248,7 +251,7 @@ public final class BenchmarkMain {
    * Measures startup time. The best of several alternating starts is used, because noise only adds
    * time.
    */
-  private void startupTime() {
+  private void measureStartupTime() {
     double apache = Double.MAX_VALUE;
     double castellan = Double.MAX_VALUE;
     for (int i = 0; i < STARTS; i++) {
@@ -264,7 +267,7 @@ public final class BenchmarkMain {
     add(BenchmarkResult.atMost("startup until both protocols respond, s", apache, castellan, 0.35));
   }
 
-  private void memory(BenchmarkTarget apache, BenchmarkTarget castellan) {
+  private void measureIdleMemory(BenchmarkTarget apache, BenchmarkTarget castellan) {
     sleep(IDLE_PERIOD);
     add(
         BenchmarkResult.atMost(
@@ -283,7 +286,7 @@ public final class BenchmarkMain {
     }
   }
 
-  private void cpu(
+  private void measureCpuPerOperation(
       BenchmarkTarget apache,
       BenchmarkTarget castellan,
       String operation,
@@ -306,7 +309,7 @@ public final class BenchmarkMain {
                 / count);
   }
 
-  private void throughput(
+  private void measureThroughput(
       BenchmarkTarget apache, BenchmarkTarget castellan, String operation, int count) {
     compareMaximum(
         "ZooKeeper " + operation + ", op/s",
@@ -320,7 +323,7 @@ public final class BenchmarkMain {
                     .strip()));
   }
 
-  private void sequentialGetLatency(BenchmarkTarget apache, BenchmarkTarget castellan) {
+  private void measureSequentialGetLatency(BenchmarkTarget apache, BenchmarkTarget castellan) {
     for (BenchmarkTarget target : List.of(apache, castellan)) {
       timeGets(target, WARM_UP_GETS / 10);
     }

@@ -9,9 +9,10 @@ import java.util.Locale;
  * @param apache the value for the Apache servers
  * @param castellan the value for Castellan
  * @param goal the target, or NaN if the row is only informational
- * @param bound how the goal is evaluated
+ * @param goalType how the goal is evaluated
  */
-record BenchmarkResult(String label, double apache, double castellan, double goal, GoalType bound) {
+record BenchmarkResult(
+    String label, double apache, double castellan, double goal, GoalType goalType) {
   /** Determines how a result is compared with its goal. */
   enum GoalType {
     /** The ratio Castellan / Apache must not exceed the goal. */
@@ -48,7 +49,7 @@ record BenchmarkResult(String label, double apache, double castellan, double goa
   }
 
   boolean isMet() {
-    return switch (bound) {
+    return switch (goalType) {
       case RATIO_AT_MOST -> ratio() <= goal;
       case RATIO_AT_LEAST -> ratio() >= goal;
       case CASTELLAN_AT_MOST -> castellan <= goal;
@@ -72,7 +73,7 @@ record BenchmarkResult(String label, double apache, double castellan, double goa
         Locale.ROOT,
         "%s   %s %.2f %s",
         figures,
-        switch (bound) {
+        switch (goalType) {
           case RATIO_AT_MOST -> "<=";
           case RATIO_AT_LEAST -> ">=";
           case CASTELLAN_AT_MOST -> "Castellan <=";

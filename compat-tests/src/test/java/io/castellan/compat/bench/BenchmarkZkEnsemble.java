@@ -22,19 +22,19 @@ import java.util.stream.IntStream;
 
 /** A three-server ensemble of either Apache ZooKeeper or Castellan servers. */
 final class BenchmarkZkEnsemble implements AutoCloseable {
-  private static final int COUNT = 3;
+  private static final int SERVER_COUNT = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final boolean apache;
   private final TempWorkspace workspace;
   private final List<Integer> clientPorts = new ArrayList<>();
   private final List<String> config = new ArrayList<>(List.of("initLimit=10", "syncLimit=5"));
-  private final ServerProcess[] servers = new ServerProcess[COUNT];
+  private final ServerProcess[] servers = new ServerProcess[SERVER_COUNT];
 
   BenchmarkZkEnsemble(boolean apache, TempWorkspace workspace, String... extraConfig) {
     this.apache = apache;
     this.workspace = workspace;
-    for (int id = 1; id <= COUNT; id++) {
+    for (int id = 1; id <= SERVER_COUNT; id++) {
       clientPorts.add(PortAllocator.free());
       config.add(
           "server." + id + "=127.0.0.1:" + PortAllocator.free() + ":" + PortAllocator.free());
@@ -45,7 +45,7 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
   /** Starts all servers in parallel, because none responds until a quorum is up. */
   private void startAll(String... extraConfig) {
     CompletableFuture.allOf(
-            IntStream.range(0, COUNT)
+            IntStream.range(0, SERVER_COUNT)
                 .mapToObj(i -> CompletableFuture.runAsync(() -> start(i, extraConfig)))
                 .toArray(CompletableFuture<?>[]::new))
         .join();
@@ -60,14 +60,18 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    List<String> all = new ArrayList<>(config);
-    all.addAll(List.of(extraConfig));
+    List<String> configLines = new ArrayList<>(config);
+    configLines.addAll(List.of(extraConfig));
     int port = clientPorts.get(index);
     servers[index] =
         apache
             ? ApacheServerLauncher.zooKeeper(
-                ApacheRelease.ZOOKEEPER_3_9_6, directory, port, all, BenchmarkMain.ZOOKEEPER_JVM)
-            : CastellanProcessLauncher.zooKeeper(directory, port, all, List.of());
+                ApacheRelease.ZOOKEEPER_3_9_6,
+                directory,
+                port,
+                configLines,
+                BenchmarkMain.ZOOKEEPER_JVM)
+            : CastellanProcessLauncher.zooKeeper(directory, port, configLines, List.of());
   }
 
   /** Kills all servers and restarts them on their existing data, with additional zoo.cfg lines. */
@@ -84,7 +88,7 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
         "a leader and two followers",
         TIMEOUT,
         () -> leaderAndFollowerCounts().equals(List.of(1, 2)));
-    return IntStream.range(0, COUNT).filter(i -> isLeader(i)).findFirst().orElseThrow();
+    return IntStream.range(0, SERVER_COUNT).filter(i -> isLeader(i)).findFirst().orElseThrow();
   }
 
   /** Returns the number of leaders and the number of followers. */
@@ -92,18 +96,18 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
     int leaders = 0;
     int followers = 0;
     for (int port : clientPorts) {
-      String mode = mode(port);
-      leaders += mode.contains("Mode: leader") ? 1 : 0;
-      followers += mode.contains("Mode: follower") ? 1 : 0;
+      String response = srvrResponse(port);
+      leaders += response.contains("Mode: leader") ? 1 : 0;
+      followers += response.contains("Mode: follower") ? 1 : 0;
     }
     return List.of(leaders, followers);
   }
 
   private boolean isLeader(int index) {
-    return mode(clientPorts.get(index)).contains("Mode: leader");
+    return srvrResponse(clientPorts.get(index)).contains("Mode: leader");
   }
 
-  private static String mode(int port) {
+  private static String srvrResponse(int port) {
     try {
       return ReadinessProbe.fourLetterWord(port, "srvr");
     } catch (IOException unreachable) {
@@ -114,8 +118,8 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
   /** Returns a connect string with all servers, followers first. */
   String connectString() {
     int leader = awaitLeader();
-    return IntStream.rangeClosed(1, COUNT)
-        .mapToObj(i -> "127.0.0.1:" + clientPorts.get((leader + i) % COUNT))
+    return IntStream.rangeClosed(1, SERVER_COUNT)
+        .mapToObj(i -> "127.0.0.1:" + clientPorts.get((leader + i) % SERVER_COUNT))
         .reduce((a, b) -> a + "," + b)
         .orElseThrow();
   }
@@ -127,11 +131,11 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
 
   /** Returns the total CPU time of the three servers. */
   Duration cpu() {
-    Duration all = Duration.ZERO;
+    Duration total = Duration.ZERO;
     for (ServerProcess server : servers) {
-      all = all.plus(server.usage().cpu());
+      total = total.plus(server.usage().cpu());
     }
-    return all;
+    return total;
   }
 
   /**
@@ -150,7 +154,7 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
     Await.until(
         "a new leader to be elected",
         TIMEOUT,
-        () -> IntStream.range(0, COUNT).anyMatch(i -> i != killed && isLeader(i)));
+        () -> IntStream.range(0, SERVER_COUNT).anyMatch(i -> i != killed && isLeader(i)));
     double tookMs = (System.nanoTime() - startNanos) / 1e6;
     start(killed);
     return tookMs;

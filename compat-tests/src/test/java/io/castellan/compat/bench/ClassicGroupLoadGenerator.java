@@ -53,18 +53,18 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
     // The rebalance cannot complete until the first member rejoins, so all others join the same
     // generation.
     for (Member otherMember : members.subList(1, count)) {
-      otherMember.session.write(otherMember.join());
+      otherMember.connection.write(otherMember.join());
     }
     Await.until("all members to join the group", TIMEOUT, () -> first.memberCount() == count);
-    first.session.write(first.join());
+    first.connection.write(first.join());
     for (Member member : members) {
-      member.onJoined(member.session.read());
+      member.onJoined(member.connection.read());
     }
     for (Member member : members) {
-      member.session.write(member.sync(member.generation));
+      member.connection.write(member.sync(member.generation));
     }
     for (Member member : members) {
-      member.onSynced(member.session.read());
+      member.onSynced(member.connection.read());
     }
   }
 
@@ -86,21 +86,21 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
     List<byte[]> synced = new ArrayList<>(count);
 
     long startNanos = System.nanoTime();
-    leader.session.write(joins.get(members.indexOf(leader)));
+    leader.connection.write(joins.get(members.indexOf(leader)));
     otherMember.awaitRebalance();
     for (int i = 0; i < count; i++) {
       if (members.get(i) != leader) {
-        members.get(i).session.write(joins.get(i));
+        members.get(i).connection.write(joins.get(i));
       }
     }
     for (Member member : members) {
-      joined.add(member.session.read());
+      joined.add(member.connection.read());
     }
     for (int i = 0; i < count; i++) {
-      members.get(i).session.write(syncs.get(i));
+      members.get(i).connection.write(syncs.get(i));
     }
     for (Member member : members) {
-      synced.add(member.session.read());
+      synced.add(member.connection.read());
     }
     double seconds = (System.nanoTime() - startNanos) / 1e9;
 
@@ -111,22 +111,22 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
     return seconds;
   }
 
-  private static void check(short errorCode) {
+  private static void requireNoError(short errorCode) {
     if (errorCode != 0) {
       throw new IllegalStateException(ErrorCode.forCode(errorCode).toString());
     }
   }
 
   private final class Member {
-    private final RawKafkaConnection session;
+    private final RawKafkaConnection connection;
     private String id = "";
     private int generation;
 
     /** The member list from the JoinGroup response, which is empty except for the group leader. */
     private List<JoinGroup.Response.Member> groupMembers = List.of();
 
-    Member(RawKafkaConnection session) {
-      this.session = session;
+    Member(RawKafkaConnection connection) {
+      this.connection = connection;
     }
 
     boolean isLeader() {
@@ -134,10 +134,10 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
     }
 
     boolean joinAsFirstMember() throws IOException {
-      session.write(join());
-      onJoined(session.read());
-      session.write(sync(generation));
-      onSynced(session.read());
+      connection.write(join());
+      onJoined(connection.read());
+      connection.write(sync(generation));
+      onSynced(connection.read());
       return true;
     }
 
@@ -162,7 +162,7 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
       JoinGroup.Response joined =
           RawKafkaConnection.decode(
               ApiKey.JOIN_GROUP, JOIN_VERSION, JoinGroup.Response.class, response);
-      check(joined.errorCode());
+      requireNoError(joined.errorCode());
       id = joined.memberId();
       generation = joined.generationId();
       groupMembers = joined.members();
@@ -185,7 +185,7 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
     }
 
     void onSynced(byte[] response) {
-      check(
+      requireNoError(
           RawKafkaConnection.decode(
                   ApiKey.SYNC_GROUP, SYNC_VERSION, SyncGroup.Response.class, response)
               .errorCode());
@@ -200,19 +200,22 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
               new Heartbeat.Request(group, generation, id, null));
       short error;
       do {
-        session.write(heartbeat);
+        connection.write(heartbeat);
         error =
             RawKafkaConnection.decode(
-                    ApiKey.HEARTBEAT, HEARTBEAT_VERSION, Heartbeat.Response.class, session.read())
+                    ApiKey.HEARTBEAT,
+                    HEARTBEAT_VERSION,
+                    Heartbeat.Response.class,
+                    connection.read())
                 .errorCode();
       } while (error == 0);
       if (error != ErrorCode.REBALANCE_IN_PROGRESS.code()) {
-        check(error);
+        requireNoError(error);
       }
     }
 
     int memberCount() throws IOException {
-      session.write(
+      connection.write(
           RawKafkaConnection.encode(
               ApiKey.DESCRIBE_GROUPS,
               DESCRIBE_VERSION,
@@ -221,7 +224,7 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
               ApiKey.DESCRIBE_GROUPS,
               DESCRIBE_VERSION,
               DescribeGroups.Response.class,
-              session.read())
+              connection.read())
           .groups()
           .get(0)
           .members()
@@ -232,7 +235,7 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
   @Override
   public void close() throws IOException {
     for (Member member : members) {
-      member.session.close();
+      member.connection.close();
     }
   }
 }

@@ -65,20 +65,20 @@ final class ColdReadBenchmark {
    * @param readMegabytes the cold reader's throughput in MB/s
    * @param stolenMs the CPU steal time while the cold reader ran
    */
-  private record RoundLatency(
+  private record RoundResult(
       double baseline, double withReader, double readMegabytes, long stolenMs) {}
 
   /** The medians over several rounds, and the worst latency measured while the cold reader ran. */
   private record Summary(double baseline, double withReader, double worst, double readMegabytes) {
-    static Summary of(List<RoundLatency> rounds) {
+    static Summary of(List<RoundResult> rounds) {
       return new Summary(
-          median(rounds, RoundLatency::baseline),
-          median(rounds, RoundLatency::withReader),
-          rounds.stream().mapToDouble(RoundLatency::withReader).max().orElseThrow(),
-          median(rounds, RoundLatency::readMegabytes));
+          median(rounds, RoundResult::baseline),
+          median(rounds, RoundResult::withReader),
+          rounds.stream().mapToDouble(RoundResult::withReader).max().orElseThrow(),
+          median(rounds, RoundResult::readMegabytes));
     }
 
-    private static double median(List<RoundLatency> rounds, ToDoubleFunction<RoundLatency> value) {
+    private static double median(List<RoundResult> rounds, ToDoubleFunction<RoundResult> value) {
       return rounds.stream().mapToDouble(value).sorted().toArray()[rounds.size() / 2];
     }
 
@@ -88,8 +88,8 @@ final class ColdReadBenchmark {
   }
 
   void run(Consumer<BenchmarkResult> rows) {
-    List<RoundLatency> apacheRounds = rounds("apache", BenchmarkMain::startApache);
-    List<RoundLatency> castellanRounds = rounds("castellan", BenchmarkMain::startCastellan);
+    List<RoundResult> apacheRounds = runRounds("apache", BenchmarkMain::startApache);
+    List<RoundResult> castellanRounds = runRounds("castellan", BenchmarkMain::startCastellan);
     Summary apache =
         Summary.of(apacheRounds.subList(SHARED_CPU_ROUNDS, SHARED_CPU_ROUNDS + PINNED_ROUNDS));
     Summary castellan =
@@ -122,7 +122,7 @@ final class ColdReadBenchmark {
     rows.accept(BenchmarkResult.withoutGoal("  in the worst round", apache.worst, castellan.worst));
   }
 
-  private List<RoundLatency> rounds(String name, Function<Path, ZkAndBrokerProcesses> start) {
+  private List<RoundResult> runRounds(String name, Function<Path, ZkAndBrokerProcesses> start) {
     try (TempWorkspace workspace = new TempWorkspace("bench-cold")) {
       Path directory = workspace.directory(name);
       try (ZkAndBrokerProcesses servers = start.apply(directory);
@@ -134,8 +134,8 @@ final class ColdReadBenchmark {
             loadGenerator.produce(target, TOPIC, RECORDS, BenchmarkLoadGenerator.RECORD_SIZE, "1"));
         // Evict once before measuring: the first eviction is slow, because all data must be
         // flushed.
-        LinuxBenchmarkUtils.evictFromPageCache(files(directory));
-        List<RoundLatency> rounds = measure(servers, tail, reader, directory);
+        LinuxBenchmarkUtils.evictFromPageCache(logFiles(directory));
+        List<RoundResult> rounds = measure(servers, tail, reader, directory);
         rounds.forEach(round -> System.err.println(name + " " + round));
         return rounds;
       }
@@ -143,13 +143,13 @@ final class ColdReadBenchmark {
   }
 
   /** Runs all rounds and returns the results of those after the warm-up. */
-  private static List<RoundLatency> measure(
+  private static List<RoundResult> measure(
       ZkAndBrokerProcesses servers,
       ApacheCliToolRunner tail,
       ApacheCliToolRunner reader,
       Path directory) {
     long readerPid = reader.pid();
-    List<Long> others = List.of(servers.kafka().pid(), servers.zooKeeper().pid(), tail.pid());
+    List<Long> otherPids = List.of(servers.kafka().pid(), servers.zooKeeper().pid(), tail.pid());
     Path trace = directory.resolve("latencies");
     long startNanos = System.nanoTime();
     long[] readsAt = new long[ROUNDS];
@@ -157,15 +157,15 @@ final class ColdReadBenchmark {
         readsAt, round -> startNanos + nanos((round + 1) * ROUND_SECONDS - MEASURED_SECONDS));
     CompletableFuture<String> traced =
         runAsync(tail, MeasureEndToEndLatency.class, latencyClientArguments(servers, trace));
-    CompletableFuture<String> read =
+    CompletableFuture<String> readerOutput =
         runAsync(reader, MeasureConsumerCatchUpReads.class, readerArguments(servers, readsAt));
     long[] stolenMs = new long[ROUNDS];
     long[] diskBytes = new long[ROUNDS];
     for (int round = 0; round < ROUNDS; round++) {
       if (round == FIRST_PINNED_ROUND) {
-        LinuxBenchmarkUtils.pinToDedicatedCpu(readerPid, others);
+        LinuxBenchmarkUtils.pinToDedicatedCpu(readerPid, otherPids);
       }
-      LinuxBenchmarkUtils.evictFromPageCache(files(directory));
+      LinuxBenchmarkUtils.evictFromPageCache(logFiles(directory));
       if (round >= WARM_UP_ROUNDS && System.nanoTime() > readsAt[round] - nanos(MEASURED_SECONDS)) {
         throw new IllegalStateException(
             "Round " + round + ": the log was not evicted from the page cache in time");
@@ -177,12 +177,12 @@ final class ColdReadBenchmark {
       stolenMs[round] += LinuxBenchmarkUtils.cpuStealMs();
       diskBytes[round] += LinuxBenchmarkUtils.diskReadBytes(servers.kafka().pid());
     }
-    List<String> reads = read.join().lines().toList();
+    List<String> reads = readerOutput.join().lines().toList();
     traced.join();
-    LongBuffer latencies = load(trace);
+    LongBuffer latencies = readLatencyTrace(trace);
     return IntStream.range(WARM_UP_ROUNDS, ROUNDS)
         .mapToObj(
-            round -> roundLatency(latencies, reads.get(round), diskBytes[round], stolenMs[round]))
+            round -> roundResult(latencies, reads.get(round), diskBytes[round], stolenMs[round]))
         .toList();
   }
 
@@ -199,22 +199,22 @@ final class ColdReadBenchmark {
 
   private static CompletableFuture<String> runAsync(
       ApacheCliToolRunner runner, Class<?> client, List<Object> arguments) {
-    String[] words = arguments.stream().map(String::valueOf).toArray(String[]::new);
+    String[] args = arguments.stream().map(String::valueOf).toArray(String[]::new);
     return CompletableFuture.supplyAsync(
-        () -> BenchmarkLoadGenerator.run(runner, client, words), task -> new Thread(task).start());
+        () -> BenchmarkLoadGenerator.run(runner, client, args), task -> new Thread(task).start());
   }
 
   /**
    * Computes the results of one round.
    *
-   * @param read a line of output from {@link MeasureConsumerCatchUpReads}
+   * @param readerLine a line of output from {@link MeasureConsumerCatchUpReads}
    */
-  private static RoundLatency roundLatency(
-      LongBuffer latencies, String read, long diskBytes, long stolenMs) {
-    long[] words = Arrays.stream(read.split(" ", -1)).mapToLong(Long::parseLong).toArray();
-    long from = words[0];
-    long until = words[1];
-    double bytes = (double) words[2] * BenchmarkLoadGenerator.RECORD_SIZE;
+  private static RoundResult roundResult(
+      LongBuffer latencies, String readerLine, long diskBytes, long stolenMs) {
+    long[] fields = Arrays.stream(readerLine.split(" ", -1)).mapToLong(Long::parseLong).toArray();
+    long from = fields[0];
+    long until = fields[1];
+    double bytes = (double) fields[2] * BenchmarkLoadGenerator.RECORD_SIZE;
     if ((double) diskBytes < 0.9 * bytes) {
       throw new IllegalStateException(
           "The read was not cold; bytes read from disk: "
@@ -223,7 +223,7 @@ final class ColdReadBenchmark {
               + (long) bytes
               + ", the bytes consumed)");
     }
-    return new RoundLatency(
+    return new RoundResult(
         p99Micros(latencies, from - nanos(MEASURED_SECONDS), from),
         p99Micros(latencies, from, until),
         Math.rint(bytes * 1e3 / (double) (until - from)),
@@ -245,7 +245,7 @@ final class ColdReadBenchmark {
     return TimeUnit.SECONDS.toNanos(seconds);
   }
 
-  private static LongBuffer load(Path trace) {
+  private static LongBuffer readLatencyTrace(Path trace) {
     try {
       return ByteBuffer.wrap(Files.readAllBytes(trace)).asLongBuffer();
     } catch (IOException e) {
@@ -254,7 +254,7 @@ final class ColdReadBenchmark {
   }
 
   /** Returns the topic's segment and index files. */
-  private static List<Path> files(Path directory) {
+  private static List<Path> logFiles(Path directory) {
     try (Stream<Path> files = Files.walk(directory)) {
       return files
           .filter(file -> file.toString().matches(".*/" + TOPIC + "-0/[0-9]+\\.(log|index)"))

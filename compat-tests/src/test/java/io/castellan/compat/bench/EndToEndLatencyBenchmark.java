@@ -75,16 +75,16 @@ final class EndToEndLatencyBenchmark {
   /** Measures the cluster at the bootstrap address, using a new topic. */
   TailLatency measure(String bootstrap, String acks) {
     BenchmarkMain.requireSuccess(loadGenerator.createTopic(bootstrap, "latency", 1));
-    round(bootstrap, acks); // Run one unmeasured round to warm up the servers.
+    runRound(bootstrap, acks); // Run one unmeasured round to warm up the servers.
     double[][] rounds = new double[ROUNDS][];
-    Arrays.setAll(rounds, round -> round(bootstrap, acks));
+    Arrays.setAll(rounds, round -> runRound(bootstrap, acks));
     return new TailLatency(
         median(rounds, round -> round[1]),
         median(rounds, round -> round[2]),
         LoopbackLatencyBaseline.p99(RATE, SECONDS - WARM_UP_SECONDS));
   }
 
-  private double[] round(String bootstrap, String acks) {
+  private double[] runRound(String bootstrap, String acks) {
     String percentiles =
         BenchmarkMain.requireSuccess(
                 loadGenerator.measureLatency(

@@ -60,7 +60,7 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
           BenchmarkResult.atMost("offset commit, server CPU µs", minimum[0], minimum[1], 0.5));
     }
     if (phases.contains(BenchmarkPhase.TRANSACTIONS)) {
-      double[] maximum = best(ROUNDS, Math::max, this::transactions);
+      double[] maximum = best(ROUNDS, Math::max, this::transactionsPerSecond);
       rows.accept(
           BenchmarkResult.atLeast(
               "transactions of 100 records, per second", maximum[0], maximum[1], 1.5));
@@ -98,7 +98,7 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
         Integer.toString(COMMITS));
   }
 
-  private double transactions(BenchmarkTarget target) {
+  private double transactionsPerSecond(BenchmarkTarget target) {
     return Double.parseDouble(
         loadGenerator.runKafkaClient(
             MeasureTransactionRate.class,
@@ -131,9 +131,9 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
       int rounds, DoubleBinaryOperator better, ToDoubleFunction<BenchmarkTarget> measure) {
     double[] best = new double[2];
     for (int round = 0; round <= rounds; round++) {
-      double[] now = {measure.applyAsDouble(apache), measure.applyAsDouble(castellan)};
-      for (int i = 0; i < now.length; i++) {
-        best[i] = round <= 1 ? now[i] : better.applyAsDouble(best[i], now[i]);
+      double[] current = {measure.applyAsDouble(apache), measure.applyAsDouble(castellan)};
+      for (int i = 0; i < current.length; i++) {
+        best[i] = round <= 1 ? current[i] : better.applyAsDouble(best[i], current[i]);
       }
     }
     return best;

@@ -61,7 +61,7 @@ final class LargeDataTreeBenchmark {
   private record Footprint(double bytesPerZnode, double restartSeconds) {}
 
   /** Measures heap usage and restart time with two million znodes of 100 bytes. */
-  List<BenchmarkResult> tree() {
+  List<BenchmarkResult> measureHeapAndRestart() {
     Footprint apache = measureFootprint(false);
     Footprint castellan = measureFootprint(true);
     return List.of(
@@ -93,7 +93,7 @@ final class LargeDataTreeBenchmark {
         Await.until(
             "a snapshot of the data tree from process " + server.pid(),
             SNAPSHOT_TIMEOUT,
-            () -> largeSnapshots(directory) > 0);
+            () -> countLargeSnapshots(directory) > 0);
       }
       double seconds = Double.MAX_VALUE;
       for (int i = 0; i < RESTARTS; i++) {
@@ -106,7 +106,7 @@ final class LargeDataTreeBenchmark {
   }
 
   /** Measures write latency while the server takes snapshots of a million znodes. */
-  BenchmarkResult snapshot() {
+  BenchmarkResult measureWritesDuringSnapshots() {
     return BenchmarkResult.atMost(
         "ZooKeeper set during snapshots, p99.9 µs",
         writesDuringSnapshots(false),
@@ -121,10 +121,10 @@ final class LargeDataTreeBenchmark {
       try (ServerProcess server = start(castellan, directory, port, SNAP_COUNT)) {
         loadGenerator.fillLargeTree(address(port), "/tree", SNAPSHOT_NODES);
         loadGenerator.timeZnodes(address(port), "set", WARM_UP_WRITES, WRITE_RATE, "/warm-up");
-        long before = largeSnapshots(directory);
+        long before = countLargeSnapshots(directory);
         String percentiles =
             loadGenerator.timeZnodes(address(port), "set", WRITES, WRITE_RATE, "/timed");
-        if (largeSnapshots(directory) == before) {
+        if (countLargeSnapshots(directory) == before) {
           throw new IllegalStateException(
               "No snapshot was taken during the timed writes by process " + server.pid());
         }
@@ -134,7 +134,7 @@ final class LargeDataTreeBenchmark {
   }
 
   /** Measures heap usage per watch, with a million watches on distinct paths. */
-  BenchmarkResult watches() {
+  BenchmarkResult measureHeapPerWatch() {
     return BenchmarkResult.atMost(
         "ZooKeeper, heap bytes per watch", bytesPerWatch(false), bytesPerWatch(true), 1);
   }
@@ -169,7 +169,7 @@ final class LargeDataTreeBenchmark {
    * Counts the completed snapshots of the large tree. An incomplete snapshot has a different name
    * or is still below the size threshold.
    */
-  private static long largeSnapshots(Path directory) {
+  private static long countLargeSnapshots(Path directory) {
     try (Stream<Path> files = Files.list(directory.resolve("data").resolve("version-2"))) {
       return files
           .filter(file -> file.getFileName().toString().matches("snapshot\\.[0-9a-f]+"))

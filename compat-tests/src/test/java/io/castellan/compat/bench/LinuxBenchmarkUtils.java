@@ -33,15 +33,15 @@ final class LinuxBenchmarkUtils {
   }
 
   /** Pins one process to the last available CPU, and the other processes to the remaining CPUs. */
-  static void pinToDedicatedCpu(long pid, List<Long> others) {
-    BigInteger all =
+  static void pinToDedicatedCpu(long pid, List<Long> otherPids) {
+    BigInteger allowedCpus =
         new BigInteger(readFields("/proc/self/status", "Cpus_allowed:")[1].replace(",", ""), 16);
-    if (all.bitCount() < 2) {
+    if (allowedCpus.bitCount() < 2) {
       throw new IllegalStateException("CPU pinning needs at least 2 CPUs, but only 1 is available");
     }
-    int last = all.bitLength() - 1;
+    int last = allowedCpus.bitLength() - 1;
     setCpuAffinity(pid, BigInteger.ZERO.setBit(last));
-    others.forEach(otherPid -> setCpuAffinity(otherPid, all.clearBit(last)));
+    otherPids.forEach(otherPid -> setCpuAffinity(otherPid, allowedCpus.clearBit(last)));
   }
 
   private static void setCpuAffinity(long pid, BigInteger processors) {

@@ -34,11 +34,11 @@ final class LoopbackLatencyBaseline {
     int count = rate * seconds;
     InetAddress host = InetAddress.getLoopbackAddress();
     ExecutorService threads = Executors.newCachedThreadPool();
-    try (ServerSocket port = new ServerSocket(0, 0, host);
-        Socket producer = new Socket(host, port.getLocalPort());
-        Socket from = port.accept();
-        Socket consumer = new Socket(host, port.getLocalPort());
-        Socket to = port.accept()) {
+    try (ServerSocket listener = new ServerSocket(0, 0, host);
+        Socket producer = new Socket(host, listener.getLocalPort());
+        Socket from = listener.accept();
+        Socket consumer = new Socket(host, listener.getLocalPort());
+        Socket to = listener.accept()) {
       producer.setTcpNoDelay(true);
       to.setTcpNoDelay(true);
       consumer.setSoTimeout(READ_TIMEOUT_MS);

@@ -32,7 +32,7 @@ final class ManyPartitionsBenchmark {
    * reaches the open file limit.
    */
   private static final int MAX_APACHE_PARTITIONS =
-      Math.min(MAX_PARTITIONS, openFiles() * 3 / 4 / 1_000 * 1_000);
+      Math.min(MAX_PARTITIONS, maxOpenFiles() * 3 / 4 / 1_000 * 1_000);
 
   /**
    * The time to wait for a killed broker's ZooKeeper session to expire: slightly longer than {@code
@@ -47,7 +47,7 @@ final class ManyPartitionsBenchmark {
   }
 
   /** Measures the time to create a topic of 1,000 partitions, until each has a leader. */
-  BenchmarkResult creation() {
+  BenchmarkResult measureCreation() {
     return BenchmarkResult.atMost(
         "creation of 1,000 partitions, s",
         creationSeconds("apache", BenchmarkMain::startApache),
@@ -68,7 +68,7 @@ final class ManyPartitionsBenchmark {
    * Measures the time from process start to the first response after a kill -9 of the broker,
    * against the better of two Apache Kafka releases.
    */
-  BenchmarkResult restart() {
+  BenchmarkResult measureRestart() {
     double older = restartSeconds("3.4.1", BenchmarkMain::startApache);
     double newer = restartSeconds("4.4.0", BenchmarkMain::startApacheKraft);
     return BenchmarkResult.atMost(
@@ -144,7 +144,7 @@ final class ManyPartitionsBenchmark {
             castellan.heapBytesPerPartition));
   }
 
-  private static int openFiles() {
+  private static int maxOpenFiles() {
     return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
         ? (int) Math.min(system.getMaxFileDescriptorCount(), Integer.MAX_VALUE / 3)
         : Integer.MAX_VALUE / 3;
@@ -168,8 +168,9 @@ final class ManyPartitionsBenchmark {
             BenchmarkTarget.seconds(servers.startTime())
                 + loadGenerator.awaitLeaders(servers.bootstrap(), partitions);
         double resident = new BenchmarkTarget(name, servers).residentMib();
-        double each = (double) (LiveHeapMeter.bytes(servers.kafka()) - before) / partitions;
-        return new Footprint(seconds, resident, each);
+        double heapBytesPerPartition =
+            (double) (LiveHeapMeter.bytes(servers.kafka()) - before) / partitions;
+        return new Footprint(seconds, resident, heapBytesPerPartition);
       }
     }
   }

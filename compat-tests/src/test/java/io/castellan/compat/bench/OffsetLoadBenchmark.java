@@ -78,11 +78,11 @@ final class OffsetLoadBenchmark {
       Path directory = workspace.directory(name);
       try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
-        fill(servers, 1, GROUPS, 1);
+        commitOffsets(servers, 1, GROUPS, 1);
       }
       double baselineSeconds = restartSeconds(directory, start, GROUPS, servers -> {});
       try (ZkAndBrokerProcesses servers = start.apply(directory)) {
-        fill(servers, PARTITIONS, GROUPS, 1);
+        commitOffsets(servers, PARTITIONS, GROUPS, 1);
       }
       return restartSeconds(directory, start, GROUPS, servers -> {}) - baselineSeconds;
     }
@@ -93,12 +93,12 @@ final class OffsetLoadBenchmark {
       Path directory = workspace.directory(name);
       try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
-        fill(servers, PARTITIONS, 1, 1);
+        commitOffsets(servers, PARTITIONS, 1, 1);
         ManyPartitionsBenchmark.kill(servers);
       }
       double baselineSeconds = restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill);
       try (ZkAndBrokerProcesses servers = start.apply(directory)) {
-        fill(servers, PARTITIONS, 1, COMMITS / PARTITIONS);
+        commitOffsets(servers, PARTITIONS, 1, COMMITS / PARTITIONS);
         BenchmarkMain.sleep(IDLE_PERIOD);
         ManyPartitionsBenchmark.kill(servers);
       }
@@ -106,7 +106,7 @@ final class OffsetLoadBenchmark {
     }
   }
 
-  private void fill(ZkAndBrokerProcesses servers, int partitions, int groups, int times) {
+  private void commitOffsets(ZkAndBrokerProcesses servers, int partitions, int groups, int times) {
     loadGenerator.runKafkaClient(
         GroupOffsetTestDataWriter.class,
         servers.bootstrap(),

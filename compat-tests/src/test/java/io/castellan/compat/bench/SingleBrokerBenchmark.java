@@ -56,7 +56,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   void run(Set<BenchmarkPhase> phases) {
     if (phases.contains(BenchmarkPhase.IDLE)) {
       // Measure idle connections first, because memory freed after a load would hide their cost.
-      idle();
+      measureIdleConnections();
     }
     if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {
       produce("bench", BenchmarkLoadGenerator.RECORD_SIZE, "produce, server CPU s/GB", 0.45);
@@ -83,7 +83,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
    * Measures resident memory with idle connections, and also reports the small cost of each
    * additional connection.
    */
-  private void idle() {
+  private void measureIdleConnections() {
     double[] kibPerConnection = new double[targets.size()];
     compare(
         Math::min,

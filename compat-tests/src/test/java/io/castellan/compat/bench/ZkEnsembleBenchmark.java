@@ -67,7 +67,7 @@ final class ZkEnsembleBenchmark {
       double p999DuringSnapshots) {}
 
   /** Measures throughput, CPU cost and write latency of both ensembles. */
-  void underLoad(Consumer<BenchmarkResult> rows) {
+  void measureUnderLoad(Consumer<BenchmarkResult> rows) {
     Measurements apache = measure(true);
     Measurements castellan = measure(false);
     rows.accept(
@@ -80,21 +80,21 @@ final class ZkEnsembleBenchmark {
             apache.cpuMicros,
             castellan.cpuMicros,
             0.5));
-    String set = "3 servers, set at " + WRITE_RATE + "/s";
-    rows.accept(BenchmarkResult.atMost(set + ", p99.9 µs", apache.p999, castellan.p999, 0.5));
+    String setLabel = "3 servers, set at " + WRITE_RATE + "/s";
+    rows.accept(BenchmarkResult.atMost(setLabel + ", p99.9 µs", apache.p999, castellan.p999, 0.5));
     rows.accept(
         BenchmarkResult.atMost(
-            set + " during snapshots, p99.9 µs",
+            setLabel + " during snapshots, p99.9 µs",
             apache.p999DuringSnapshots,
             castellan.p999DuringSnapshots,
             0.5));
-    String low = " at " + LOW_RATE + "/s, p99.9 µs";
+    String lowRateLabel = " at " + LOW_RATE + "/s, p99.9 µs";
     rows.accept(
         BenchmarkResult.atMost(
-            "3 servers, set" + low, apache.p999AtLowRate, castellan.p999AtLowRate, 0.5));
+            "3 servers, set" + lowRateLabel, apache.p999AtLowRate, castellan.p999AtLowRate, 0.5));
     rows.accept(
         BenchmarkResult.withoutGoal(
-            "disk baseline, fsync" + low, apache.p999OfDisk, castellan.p999OfDisk));
+            "disk baseline, fsync" + lowRateLabel, apache.p999OfDisk, castellan.p999OfDisk));
   }
 
   private Measurements measure(boolean apache) {
@@ -150,14 +150,14 @@ final class ZkEnsembleBenchmark {
   }
 
   private double p999(BenchmarkZkEnsemble servers, int rate) {
-    return median(() -> oneP999(servers, rate), TIMED_ROUNDS);
+    return median(() -> p999OfOneRound(servers, rate), TIMED_ROUNDS);
   }
 
   private static double median(DoubleSupplier measured, int rounds) {
     return DoubleStream.generate(measured).limit(rounds).sorted().toArray()[rounds / 2];
   }
 
-  private double oneP999(BenchmarkZkEnsemble servers, int rate) {
+  private double p999OfOneRound(BenchmarkZkEnsemble servers, int rate) {
     String percentiles =
         loadGenerator.timeZnodes(
             servers.followerAddress(),
@@ -169,7 +169,7 @@ final class ZkEnsembleBenchmark {
   }
 
   /** Measures the median time from killing the leader until a new leader is serving. */
-  static BenchmarkResult elections() {
+  static BenchmarkResult measureElections() {
     return BenchmarkResult.atMost(
         "3 servers, time to a new leader, ms", medianElection(true), medianElection(false), 0.5);
   }

@@ -18,7 +18,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 public final class CompactedTopicTestDataWriter {
   private static final int SEGMENT_BYTES = 6_000;
   private static final int ROUNDS = 250;
-  private static final long ROLLED_MS = 1_700_000_000_000L;
+  private static final long ROLL_TIMESTAMP_MS = 1_700_000_000_000L;
   private static final List<String> CODECS = List.of("none", "gzip", "lz4", "zstd", "snappy");
 
   private CompactedTopicTestDataWriter() {}
@@ -37,7 +37,7 @@ public final class CompactedTopicTestDataWriter {
       producer
           .send(
               new ProducerRecord<>(
-                  topic, 0, ROLLED_MS, bytes("roll"), new byte[SEGMENT_BYTES - 200]))
+                  topic, 0, ROLL_TIMESTAMP_MS, bytes("roll"), new byte[SEGMENT_BYTES - 200]))
           .get();
     }
   }
@@ -69,11 +69,13 @@ public final class CompactedTopicTestDataWriter {
       }
       boolean[] open = new boolean[CODECS.size()];
       for (int round = 0; round < ROUNDS; round++) {
-        int which = random.nextInt(CODECS.size());
+        int codecIndex = random.nextInt(CODECS.size());
         if (random.nextInt(3) == 0) {
-          send(plain.get(which), topic, random, round);
+          send(plain.get(codecIndex), topic, random, round);
         } else {
-          open[which] = step(transactional.get(which), open[which], topic, random, round);
+          open[codecIndex] =
+              advanceTransaction(
+                  transactional.get(codecIndex), open[codecIndex], topic, random, round);
         }
       }
       for (int i = 0; i < open.length; i++) {
@@ -87,7 +89,7 @@ public final class CompactedTopicTestDataWriter {
     }
   }
 
-  private static boolean step(
+  private static boolean advanceTransaction(
       KafkaProducer<byte[], byte[]> producer, boolean open, String topic, Random random, int round)
       throws Exception {
     if (open && random.nextInt(3) == 0) {

@@ -40,7 +40,7 @@ public final class HistoryRecordingGroupConsumers {
 
   private final String topic;
   private final PrintWriter journal;
-  private final Map<String, KafkaConsumer<byte[], byte[]>> members = new HashMap<>();
+  private final Map<String, KafkaConsumer<byte[], byte[]>> consumers = new HashMap<>();
   private final Map<String, String> lastAssignments = new HashMap<>();
 
   private HistoryRecordingGroupConsumers(String topic, PrintWriter journal) {
@@ -58,7 +58,8 @@ public final class HistoryRecordingGroupConsumers {
       for (int first = 0; first < count; first += MEMBERS_PER_THREAD) {
         HistoryRecordingGroupConsumers batch = new HistoryRecordingGroupConsumers(args[1], journal);
         for (int i = first; i < Math.min(count, first + MEMBERS_PER_THREAD); i++) {
-          batch.add(args[3] + "/" + i, ByteArrayKafkaClients.consumer(args[0], settings(args)));
+          batch.add(
+              args[3] + "/" + i, ByteArrayKafkaClients.consumer(args[0], consumerConfig(args)));
         }
         Thread thread = new Thread(() -> batch.consumeUntil(directory.resolve(args[3] + ".stop")));
         thread.start();
@@ -70,7 +71,7 @@ public final class HistoryRecordingGroupConsumers {
     }
   }
 
-  private static Map<String, String> settings(String[] args) {
+  private static Map<String, String> consumerConfig(String[] args) {
     Map<String, String> config = new HashMap<>();
     config.put("group.id", args[2]);
     config.put("enable.auto.commit", "false");
@@ -87,15 +88,16 @@ public final class HistoryRecordingGroupConsumers {
     return config;
   }
 
-  private void add(String name, KafkaConsumer<byte[], byte[]> member)
+  private void add(String name, KafkaConsumer<byte[], byte[]> consumer)
       throws ReflectiveOperationException {
-    members.put(name, member);
+    consumers.put(name, consumer);
     ConsumerRebalanceListener listener =
         new ConsumerRebalanceListener() {
           @Override
           public void onPartitionsAssigned(Collection<TopicPartition> assigned) {
-            for (TopicPartition each : assigned) {
-              journal.println("starts " + each.partition() + " " + member.position(each));
+            for (TopicPartition partition : assigned) {
+              journal.println(
+                  "starts " + partition.partition() + " " + consumer.position(partition));
             }
           }
 
@@ -107,7 +109,7 @@ public final class HistoryRecordingGroupConsumers {
       if (method.getName().equals("subscribe")
           && method.getParameterCount() == 2
           && method.getParameterTypes()[0].isAssignableFrom(List.class)) {
-        method.invoke(member, List.of(topic), listener);
+        method.invoke(consumer, List.of(topic), listener);
         return;
       }
     }
@@ -116,34 +118,34 @@ public final class HistoryRecordingGroupConsumers {
 
   private void consumeUntil(Path stop) {
     while (!Files.exists(stop)) {
-      members.forEach(this::consume);
+      consumers.forEach(this::consume);
     }
-    members.values().forEach(KafkaConsumer::close);
-    members.keySet().forEach(name -> journal.println("holds " + name + " "));
+    consumers.values().forEach(KafkaConsumer::close);
+    consumers.keySet().forEach(name -> journal.println("holds " + name + " "));
   }
 
-  private void consume(String name, KafkaConsumer<byte[], byte[]> member) {
-    ConsumerRecords<byte[], byte[]> records = CrossVersionConsumerPoller.poll(member, POLL_MS);
+  private void consume(String name, KafkaConsumer<byte[], byte[]> consumer) {
+    ConsumerRecords<byte[], byte[]> records = CrossVersionConsumerPoller.poll(consumer, POLL_MS);
     for (ConsumerRecord<byte[], byte[]> record : records) {
       journal.println("read " + record.partition() + " " + record.offset());
     }
-    String now = text(member.assignment());
-    if (!now.equals(lastAssignments.put(name, now))) {
-      journal.println("holds " + name + " " + now);
+    String assignment = text(consumer.assignment());
+    if (!assignment.equals(lastAssignments.put(name, assignment))) {
+      journal.println("holds " + name + " " + assignment);
     }
     if (!records.isEmpty()) {
-      commit(member, records.partitions());
+      commit(consumer, records.partitions());
     }
   }
 
-  private void commit(KafkaConsumer<byte[], byte[]> member, Set<TopicPartition> read) {
+  private void commit(KafkaConsumer<byte[], byte[]> consumer, Set<TopicPartition> read) {
     try {
-      member.commitSync();
+      consumer.commitSync();
     } catch (KafkaException rebalanced) {
       return; // The next owner of the partitions resumes from the last committed offset.
     }
-    for (TopicPartition each : read) {
-      journal.println("committed " + each.partition() + " " + member.position(each));
+    for (TopicPartition partition : read) {
+      journal.println("committed " + partition.partition() + " " + consumer.position(partition));
     }
   }
 

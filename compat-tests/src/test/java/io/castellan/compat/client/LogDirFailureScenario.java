@@ -37,7 +37,7 @@ public final class LogDirFailureScenario {
 
   public static void main(String[] args) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", args[0]))) {
-      LogDirFailureScenario steps = new LogDirFailureScenario(admin, args[0]);
+      LogDirFailureScenario scenario = new LogDirFailureScenario(admin, args[0]);
       if (admin.listTopics().names().get().isEmpty()) {
         for (String topic : TOPICS) {
           admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
@@ -45,21 +45,21 @@ public final class LogDirFailureScenario {
       }
       int failed = Integer.parseInt(args[1]);
       long deadline = System.nanoTime() + TIMEOUT_NANOS;
-      steps.write(); // the broker notices a failed directory only on I/O
-      while (steps.failedLogDirs() != failed
-          || steps.topicsWithLeader().size() != TOPICS.size() - failed) {
+      scenario.write(); // the broker notices a failed directory only on I/O
+      while (scenario.failedLogDirs() != failed
+          || scenario.topicsWithLeader().size() != TOPICS.size() - failed) {
         if (System.nanoTime() > deadline) {
           throw new IllegalStateException(
               "Offline log directories: "
-                  + steps.failedLogDirs()
+                  + scenario.failedLogDirs()
                   + ", topics with a leader: "
-                  + steps.topicsWithLeader());
+                  + scenario.topicsWithLeader());
         }
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
       }
-      System.out.println("written " + steps.write());
-      for (String topic : steps.topicsWithLeader()) {
-        System.out.println(topic + ": " + steps.first(topic));
+      System.out.println("written " + scenario.write());
+      for (String topic : scenario.topicsWithLeader()) {
+        System.out.println(topic + ": " + scenario.firstRecord(topic));
       }
     }
   }
@@ -111,7 +111,7 @@ public final class LogDirFailureScenario {
         .toList();
   }
 
-  private String first(String topic) {
+  private String firstRecord(String topic) {
     TopicPartition partition = new TopicPartition(topic, 0);
     try (KafkaConsumer<byte[], byte[]> consumer =
         ByteArrayKafkaClients.consumer(bootstrap, Map.of())) {

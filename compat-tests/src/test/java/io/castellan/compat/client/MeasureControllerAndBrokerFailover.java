@@ -64,10 +64,10 @@ public final class MeasureControllerAndBrokerFailover {
       cluster.awaitReplicas("many");
       int victim = controller(zooKeeperPort) == 2 ? 1 : 2;
       ProcessHandle broker = ProcessHandle.of(Long.parseLong(args[3 + victim])).orElseThrow();
-      long killed = System.nanoTime();
+      long killedNanos = System.nanoTime();
       broker.destroyForcibly();
       cluster.awaitLeaders("many", partitions, victim);
-      System.out.println(secondsSince(killed));
+      System.out.println(secondsSince(killedNanos));
     }
   }
 

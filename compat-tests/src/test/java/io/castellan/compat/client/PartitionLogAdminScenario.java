@@ -38,27 +38,28 @@ public final class PartitionLogAdminScenario {
 
   private final Admin admin;
   private final String bootstrap;
-  private final Map<String, String> names;
+  private final Map<String, String> directoryLabels;
 
-  private PartitionLogAdminScenario(Admin admin, String bootstrap, Map<String, String> names) {
+  private PartitionLogAdminScenario(
+      Admin admin, String bootstrap, Map<String, String> directoryLabels) {
     this.admin = admin;
     this.bootstrap = bootstrap;
-    this.names = names;
+    this.directoryLabels = directoryLabels;
   }
 
   public static void main(String[] args) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", args[0]))) {
-      PartitionLogAdminScenario steps =
+      PartitionLogAdminScenario scenario =
           new PartitionLogAdminScenario(admin, args[0], Map.of(args[1], "A", args[2], "B"));
-      steps.files();
-      steps.deleteRecords();
-      steps.changeConfig();
+      scenario.createTopicsForFileComparison();
+      scenario.deleteRecords();
+      scenario.changeConfig();
       if (args.length > 3) {
-        steps.retention();
+        scenario.retention();
       }
       // Move the replica last, because an Apache Kafka broker occasionally loses the log or the
       // directory after a move.
-      steps.move(args[1], args[2]);
+      scenario.move(args[1], args[2]);
     }
   }
 
@@ -95,7 +96,7 @@ public final class PartitionLogAdminScenario {
   }
 
   /** Creates the topics whose segment files are compared. */
-  private void files() throws Exception {
+  private void createTopicsForFileComparison() throws Exception {
     for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
       String topic = "files-" + codec;
       create(topic, Map.of("segment.bytes", "20000", "index.interval.bytes", "1000"));
@@ -210,7 +211,7 @@ public final class PartitionLogAdminScenario {
     print("move of a partition that is none: " + moveTo(topic, 7, to));
     print("move to where it is: " + moveTo(topic, 0, from));
     print("move: " + moveTo(topic, 0, to));
-    await("the move", () -> describe(topic).equals(List.of(names.get(to) + " lag 0")));
+    await("the move", () -> describe(topic).equals(List.of(directoryLabels.get(to) + " lag 0")));
     print("moved");
   }
 
@@ -240,7 +241,7 @@ public final class PartitionLogAdminScenario {
           .map(
               dir -> {
                 ReplicaInfo info = dir.getValue().replicaInfos().get(partition);
-                return names.get(dir.getKey())
+                return directoryLabels.get(dir.getKey())
                     + " lag "
                     + info.offsetLag()
                     + (info.isFuture() ? " future" : "");
@@ -260,14 +261,14 @@ public final class PartitionLogAdminScenario {
     fill("timed", 80, "none", TIMESTAMP);
     fill("timed", 10, "none", System.currentTimeMillis());
     fill("kept", 80, "none", TIMESTAMP);
-    await("retention by size", () -> start("sized") > 0);
-    await("retention by time", () -> start("timed") > 0);
+    await("retention by size", () -> logStartOffset("sized") > 0);
+    await("retention by time", () -> logStartOffset("timed") > 0);
     print("sized " + offsets("sized"));
     print("timed " + offsets("timed"));
     print("kept " + offsets("kept"));
   }
 
-  private long start(String topic) {
+  private long logStartOffset(String topic) {
     try {
       return offset(topic, OffsetSpec.earliest());
     } catch (Exception e) {

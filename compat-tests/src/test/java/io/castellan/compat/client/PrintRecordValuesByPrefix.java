@@ -33,7 +33,7 @@ public final class PrintRecordValuesByPrefix {
     // This writer is never closed, because that would close standard output.
     Writer out = new BufferedWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
     try (KafkaConsumer<byte[], byte[]> consumer =
-        ByteArrayKafkaClients.consumer(args[0], settings(args))) {
+        ByteArrayKafkaClients.consumer(args[0], consumerConfig(args))) {
       List<TopicPartition> partitions =
           consumer.partitionsFor(topic).stream()
               .map(partition -> new TopicPartition(topic, partition.partition()))
@@ -61,7 +61,7 @@ public final class PrintRecordValuesByPrefix {
     out.flush();
   }
 
-  private static Map<String, String> settings(String[] args) {
+  private static Map<String, String> consumerConfig(String[] args) {
     return args.length > 3
         ? Map.of(
             "group.id", args[3],

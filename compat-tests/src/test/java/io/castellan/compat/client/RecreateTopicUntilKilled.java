@@ -51,14 +51,14 @@ public final class RecreateTopicUntilKilled {
   }
 
   public static void main(String[] args) throws Exception {
-    RecreateTopicUntilKilled work = new RecreateTopicUntilKilled(args);
+    RecreateTopicUntilKilled scenario = new RecreateTopicUntilKilled(args);
     CompletableFuture<Void> failure = new CompletableFuture<>();
     Thread thread =
         new Thread(
             () -> {
               try {
                 for (int i = 0; true; i++) {
-                  work.createFillAndDelete(args[4] + i + "-");
+                  scenario.createFillAndDelete(args[4] + i + "-");
                 }
               } catch (Exception e) {
                 failure.completeExceptionally(e);
@@ -67,30 +67,31 @@ public final class RecreateTopicUntilKilled {
     thread.setDaemon(true);
     thread.start();
     try {
-      CompletableFuture.anyOf(failure, work.server.onExit()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      CompletableFuture.anyOf(failure, scenario.server.onExit())
+          .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } finally {
       // close both clients at once, or they would retry the dead server forever
-      work.producer.close(Duration.ZERO);
-      work.admin.close(Duration.ZERO);
+      scenario.producer.close(Duration.ZERO);
+      scenario.admin.close(Duration.ZERO);
     }
     StringBuilder lines = new StringBuilder();
-    work.expectedRecords.forEach(
+    scenario.expectedRecords.forEach(
         (offset, value) -> lines.append("0 " + offset + " " + value + "\n"));
     System.out.print(lines);
     System.out.flush();
   }
 
-  private void createFillAndDelete(String values) throws Exception {
+  private void createFillAndDelete(String valuePrefix) throws Exception {
     beginStep();
     create();
     beginStep();
-    fill(values, 0);
+    fill(valuePrefix, 0);
     beginStep();
     long until = RECORDS / 2;
     expectedRecords.headMap(until).clear();
     admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(until))).all().get();
     beginStep();
-    fill(values, RECORDS);
+    fill(valuePrefix, RECORDS);
     beginStep();
     expectedRecords.clear();
     delete();
@@ -135,10 +136,10 @@ public final class RecreateTopicUntilKilled {
     }
   }
 
-  private void fill(String values, int from) throws Exception {
+  private void fill(String valuePrefix, int from) throws Exception {
     List<Future<RecordMetadata>> sent = new ArrayList<>();
     for (int i = from; i < from + RECORDS; i++) {
-      String value = values + i;
+      String value = valuePrefix + i;
       byte[] bytes = value.getBytes(StandardCharsets.UTF_8);
       sent.add(
           producer.send(

@@ -72,7 +72,7 @@ public final class ShareConsumeUntilKilled {
     scenario.run(ProcessHandle.of(Long.parseLong(args[4])).orElseThrow());
   }
 
-  private Properties settings(String... more) {
+  private Properties clientConfig(String... more) {
     Properties config = new Properties();
     config.put("bootstrap.servers", bootstrap);
     for (int i = 0; i < more.length; i += 2) {
@@ -82,7 +82,7 @@ public final class ShareConsumeUntilKilled {
   }
 
   private void prepare(int count) throws Exception {
-    try (Admin admin = Admin.create(settings())) {
+    try (Admin admin = Admin.create(clientConfig())) {
       admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 1))).all().get();
       admin
           .incrementalAlterConfigs(
@@ -96,7 +96,7 @@ public final class ShareConsumeUntilKilled {
     }
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(
-            settings("transactional.id", "writer"),
+            clientConfig("transactional.id", "writer"),
             new StringSerializer(),
             new StringSerializer())) {
       producer.initTransactions();
@@ -131,14 +131,14 @@ public final class ShareConsumeUntilKilled {
   }
 
   private void run(ProcessHandle server) throws InterruptedException {
-    List<Thread> members = new ArrayList<>();
+    List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
-      Thread member = new Thread(() -> consume(server));
-      member.start();
-      members.add(member);
+      Thread thread = new Thread(() -> consume(server));
+      thread.start();
+      threads.add(thread);
     }
-    for (Thread member : members) {
-      member.join();
+    for (Thread thread : threads) {
+      thread.join();
     }
     Set<String> lost = new ConcurrentSkipListSet<>(expected);
     lost.removeAll(accepted);
@@ -156,9 +156,9 @@ public final class ShareConsumeUntilKilled {
   }
 
   private void consume(ProcessHandle server) {
-    try (KafkaShareConsumer<String, String> member =
+    try (KafkaShareConsumer<String, String> consumer =
         new KafkaShareConsumer<>(
-            settings(
+            clientConfig(
                 "group.id",
                 group,
                 "share.acknowledgement.mode",
@@ -167,12 +167,12 @@ public final class ShareConsumeUntilKilled {
                 "10"),
             new StringDeserializer(),
             new StringDeserializer())) {
-      member.subscribe(List.of(topic));
+      consumer.subscribe(List.of(topic));
       while (!isDone()) {
         List<ConsumerRecord<String, String>> records = new ArrayList<>();
-        member.poll(POLL).forEach(records::add);
+        consumer.poll(POLL).forEach(records::add);
         if (!records.isEmpty()) {
-          accept(member, records);
+          accept(consumer, records);
           if (accepted.size() > expected.size() / 3) {
             // destroying the process again is harmless if it is already dead
             server.destroyForcibly();
@@ -183,7 +183,7 @@ public final class ShareConsumeUntilKilled {
   }
 
   private void accept(
-      KafkaShareConsumer<String, String> member, List<ConsumerRecord<String, String>> records) {
+      KafkaShareConsumer<String, String> consumer, List<ConsumerRecord<String, String>> records) {
     lastNanos.set(System.nanoTime());
     for (ConsumerRecord<String, String> record : records) {
       if (!expected.contains(record.value())) {
@@ -192,9 +192,9 @@ public final class ShareConsumeUntilKilled {
       if (accepted.contains(record.value())) {
         redelivered.add(record.value());
       }
-      member.acknowledge(record);
+      consumer.acknowledge(record);
     }
-    Map<Integer, Boolean> outcomes = commit(member);
+    Map<Integer, Boolean> outcomes = commit(consumer);
     for (ConsumerRecord<String, String> record : records) {
       if (outcomes.getOrDefault(record.partition(), false)) {
         accepted.add(record.value());
@@ -206,10 +206,10 @@ public final class ShareConsumeUntilKilled {
   }
 
   /** Commits the acknowledgements and returns, per partition, whether that succeeded. */
-  private static Map<Integer, Boolean> commit(KafkaShareConsumer<String, String> member) {
+  private static Map<Integer, Boolean> commit(KafkaShareConsumer<String, String> consumer) {
     Map<Integer, Boolean> outcomes = new ConcurrentHashMap<>();
     try {
-      Map<TopicIdPartition, Optional<KafkaException>> all = member.commitSync();
+      Map<TopicIdPartition, Optional<KafkaException>> all = consumer.commitSync();
       all.forEach((partition, error) -> outcomes.put(partition.partition(), error.isEmpty()));
     } catch (KafkaException brokerDown) {
       outcomes.clear();

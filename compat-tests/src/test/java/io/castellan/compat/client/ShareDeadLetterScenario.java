@@ -50,7 +50,7 @@ public final class ShareDeadLetterScenario {
     new ShareDeadLetterScenario(args[0]).run(args.length > 1);
   }
 
-  private Properties settings(String... more) {
+  private Properties clientConfig(String... more) {
     Properties config = new Properties();
     config.put("bootstrap.servers", bootstrap);
     for (int i = 0; i < more.length; i += 2) {
@@ -60,7 +60,7 @@ public final class ShareDeadLetterScenario {
   }
 
   private void run(boolean autoCreate) throws Exception {
-    try (Admin admin = Admin.create(settings())) {
+    try (Admin admin = Admin.create(clientConfig())) {
       admin
           .createTopics(
               List.of(
@@ -121,7 +121,7 @@ public final class ShareDeadLetterScenario {
 
   private void produce() throws Exception {
     try (KafkaProducer<String, String> producer =
-        new KafkaProducer<>(settings(), new StringSerializer(), new StringSerializer())) {
+        new KafkaProducer<>(clientConfig(), new StringSerializer(), new StringSerializer())) {
       for (String value : List.of("accepted", "rejected", "returned")) {
         producer
             .send(
@@ -139,18 +139,18 @@ public final class ShareDeadLetterScenario {
 
   /** Consumes until the group has received all expected deliveries or the timeout expires. */
   private void consume(String group) {
-    try (KafkaShareConsumer<String, String> member =
+    try (KafkaShareConsumer<String, String> consumer =
         new KafkaShareConsumer<>(
-            settings("group.id", group, "share.acknowledgement.mode", "explicit"),
+            clientConfig("group.id", group, "share.acknowledgement.mode", "explicit"),
             new StringDeserializer(),
             new StringDeserializer())) {
-      member.subscribe(List.of(TOPIC));
+      consumer.subscribe(List.of(TOPIC));
       long deadline = System.nanoTime() + TIMEOUT_NANOS;
       int seen = 0;
       while (seen < 4 && System.nanoTime() < deadline) {
-        for (ConsumerRecord<String, String> record : member.poll(POLL)) {
+        for (ConsumerRecord<String, String> record : consumer.poll(POLL)) {
           seen++;
-          member.acknowledge(
+          consumer.acknowledge(
               record,
               switch (record.value()) {
                 case "accepted" -> AcknowledgeType.ACCEPT;
@@ -158,7 +158,7 @@ public final class ShareDeadLetterScenario {
                 default -> AcknowledgeType.RELEASE;
               });
         }
-        member.commitSync();
+        consumer.commitSync();
       }
       System.out.println(group + " was given " + seen);
     }
@@ -168,7 +168,7 @@ public final class ShareDeadLetterScenario {
     List<String> found = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer =
         new KafkaConsumer<>(
-            settings("group.id", "reader", "auto.offset.reset", "earliest"),
+            clientConfig("group.id", "reader", "auto.offset.reset", "earliest"),
             new StringDeserializer(),
             new StringDeserializer())) {
       consumer.subscribe(List.of(topic));

@@ -43,7 +43,7 @@ public final class ShareGroupScenario implements AutoCloseable {
     // The long linger puts all records before a flush into one batch.
     this.producer =
         new KafkaProducer<>(
-            settings("linger.ms", "20000"), new StringSerializer(), new StringSerializer());
+            clientConfig("linger.ms", "20000"), new StringSerializer(), new StringSerializer());
   }
 
   public static void main(String[] args) throws Exception {
@@ -52,7 +52,7 @@ public final class ShareGroupScenario implements AutoCloseable {
     }
   }
 
-  private Properties settings(String... more) {
+  private Properties clientConfig(String... more) {
     Properties config = new Properties();
     config.put("bootstrap.servers", bootstrap);
     for (int i = 0; i < more.length; i += 2) {
@@ -62,9 +62,9 @@ public final class ShareGroupScenario implements AutoCloseable {
   }
 
   private KafkaShareConsumer<String, String> join(String acquireMode) {
-    KafkaShareConsumer<String, String> member =
+    KafkaShareConsumer<String, String> consumer =
         new KafkaShareConsumer<>(
-            settings(
+            clientConfig(
                 "group.id",
                 group,
                 "share.acknowledgement.mode",
@@ -75,24 +75,24 @@ public final class ShareGroupScenario implements AutoCloseable {
                 "4"),
             new StringDeserializer(),
             new StringDeserializer());
-    member.subscribe(List.of(topic));
-    return member;
+    consumer.subscribe(List.of(topic));
+    return consumer;
   }
 
   private void run() throws Exception {
-    try (Admin admin = Admin.create(settings())) {
+    try (Admin admin = Admin.create(clientConfig())) {
       admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
       try (KafkaShareConsumer<String, String> first = join("batch_optimized")) {
         awaitFirstDelivery(first);
         send(10);
         // The batch is delivered whole, although it exceeds max.poll.records.
         print("first", take(first, 10, ShareGroupScenario::ackTypeByValue));
-        print("first again", take(first, 3, (member, record) -> AcknowledgeType.ACCEPT));
+        print("first again", take(first, 3, (consumer, record) -> AcknowledgeType.ACCEPT));
         send(6);
-        print("first keeps", take(first, 6, (member, record) -> AcknowledgeType.RENEW));
+        print("first keeps", take(first, 6, (consumer, record) -> AcknowledgeType.RENEW));
       }
       try (KafkaShareConsumer<String, String> second = join("record_limit")) {
-        print("second", take(second, 6, (member, record) -> AcknowledgeType.ACCEPT));
+        print("second", take(second, 6, (consumer, record) -> AcknowledgeType.ACCEPT));
       }
       describe(admin);
     }
@@ -102,20 +102,20 @@ public final class ShareGroupScenario implements AutoCloseable {
    * Produces until the consumer gets a record, because the group starts at the end of the topic and
    * skips earlier ones.
    */
-  private void awaitFirstDelivery(KafkaShareConsumer<String, String> member) {
+  private void awaitFirstDelivery(KafkaShareConsumer<String, String> consumer) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     List<ConsumerRecord<String, String>> found = new ArrayList<>();
     while (found.isEmpty() && System.nanoTime() < deadline) {
       producer.send(new ProducerRecord<>(topic, "", "begin"));
       producer.flush();
-      member.poll(POLL).forEach(found::add);
+      consumer.poll(POLL).forEach(found::add);
     }
     // Drain the records that were produced while the first was in flight.
     while (!found.isEmpty()) {
-      found.forEach(member::acknowledge);
-      commit(member);
+      found.forEach(consumer::acknowledge);
+      commit(consumer);
       found.clear();
-      member.poll(POLL).forEach(found::add);
+      consumer.poll(POLL).forEach(found::add);
     }
   }
 
@@ -128,11 +128,12 @@ public final class ShareGroupScenario implements AutoCloseable {
 
   /** Chooses how to acknowledge a record. */
   private interface AckPolicy {
-    AcknowledgeType of(KafkaShareConsumer<String, String> member, ConsumerRecord<?, String> record);
+    AcknowledgeType of(
+        KafkaShareConsumer<String, String> consumer, ConsumerRecord<?, String> record);
   }
 
   private static AcknowledgeType ackTypeByValue(
-      KafkaShareConsumer<String, String> member, ConsumerRecord<?, String> record) {
+      KafkaShareConsumer<String, String> consumer, ConsumerRecord<?, String> record) {
     return switch (Integer.parseInt(record.value()) % 3) {
       case 0 -> AcknowledgeType.ACCEPT;
       case 1 -> AcknowledgeType.RELEASE;
@@ -142,23 +143,23 @@ public final class ShareGroupScenario implements AutoCloseable {
 
   /** Consumes {@code count} distinct records and returns the delivery count of each. */
   private static Map<String, Integer> take(
-      KafkaShareConsumer<String, String> member, int count, AckPolicy policy) {
+      KafkaShareConsumer<String, String> consumer, int count, AckPolicy policy) {
     Map<String, Integer> taken = new TreeMap<>();
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (taken.size() < count && System.nanoTime() < deadline) {
-      for (ConsumerRecord<String, String> record : member.poll(POLL)) {
+      for (ConsumerRecord<String, String> record : consumer.poll(POLL)) {
         taken.putIfAbsent(record.value(), (int) (short) record.deliveryCount().orElse((short) 0));
-        member.acknowledge(record, policy.of(member, record));
+        consumer.acknowledge(record, policy.of(consumer, record));
       }
-      commit(member);
+      commit(consumer);
     }
     return taken;
   }
 
-  private static void commit(KafkaShareConsumer<String, String> member) {
+  private static void commit(KafkaShareConsumer<String, String> consumer) {
     Map<TopicIdPartition, Optional<org.apache.kafka.common.KafkaException>> failed =
         new TreeMap<>(java.util.Comparator.comparing(TopicIdPartition::toString));
-    member
+    consumer
         .commitSync()
         .forEach(
             (partition, error) -> {

@@ -52,11 +52,11 @@ public final class TransactionalTopicCopier {
 
   public static void main(String[] args) throws Exception {
     try (PrintWriter journal = new PrintWriter(Files.newBufferedWriter(Path.of(args[5])), true)) {
-      TransactionalTopicCopier copy = new TransactionalTopicCopier(args, journal);
+      TransactionalTopicCopier copier = new TransactionalTopicCopier(args, journal);
       boolean done = false;
       while (!done) {
         try {
-          done = copy.run();
+          done = copier.run();
         } catch (KafkaException | IllegalStateException failed) {
           journal.println("again " + failed);
         }
@@ -80,31 +80,31 @@ public final class TransactionalTopicCopier {
             ByteArrayKafkaClients.consumer(args[0], consumerConfig())) {
       producer.initTransactions();
       consumer.subscribe(List.of(args[1]));
-      Map<TopicPartition, Long> done = committed(consumer);
-      while (sum(done) < Long.parseLong(args[4])) {
+      Map<TopicPartition, Long> committedOffsets = committed(consumer);
+      while (sum(committedOffsets) < Long.parseLong(args[4])) {
         ConsumerRecords<byte[], byte[]> records =
             CrossVersionConsumerPoller.poll(consumer, POLL_MS);
         if (records.isEmpty()) {
           // another instance with the same name may have advanced the committed offsets
-          done.putAll(committed(consumer));
+          committedOffsets.putAll(committed(consumer));
           continue;
         }
-        Map<TopicPartition, Long> next = next(records);
+        Map<TopicPartition, Long> nextOffsets = nextOffsets(records);
         producer.beginTransaction();
         journal.println("sending");
         for (ConsumerRecord<byte[], byte[]> record : records) {
           producer.send(new ProducerRecord<>(args[2], record.partition(), null, record.value()));
         }
-        sendOffsets(producer, consumer, next);
+        sendOffsets(producer, consumer, nextOffsets);
         journal.println("ending");
         if (++transactionCount % ABORT_EVERY == 0) {
           producer.flush();
           producer.abortTransaction();
-          next.keySet().forEach(p -> consumer.seek(p, done.getOrDefault(p, 0L)));
+          nextOffsets.keySet().forEach(p -> consumer.seek(p, committedOffsets.getOrDefault(p, 0L)));
         } else {
           producer.commitTransaction();
-          done.putAll(next);
-          journal.println("copied " + sum(done));
+          committedOffsets.putAll(nextOffsets);
+          journal.println("copied " + sum(committedOffsets));
         }
       }
       return true;
@@ -125,7 +125,7 @@ public final class TransactionalTopicCopier {
     return config;
   }
 
-  private static Map<TopicPartition, Long> next(ConsumerRecords<byte[], byte[]> records) {
+  private static Map<TopicPartition, Long> nextOffsets(ConsumerRecords<byte[], byte[]> records) {
     Map<TopicPartition, Long> next = new HashMap<>();
     for (ConsumerRecord<byte[], byte[]> record : records) {
       next.put(new TopicPartition(record.topic(), record.partition()), record.offset() + 1);
@@ -162,9 +162,10 @@ public final class TransactionalTopicCopier {
   private void sendOffsets(
       KafkaProducer<byte[], byte[]> producer,
       KafkaConsumer<byte[], byte[]> consumer,
-      Map<TopicPartition, Long> next) {
+      Map<TopicPartition, Long> nextOffsets) {
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-    next.forEach((partition, offset) -> offsets.put(partition, new OffsetAndMetadata(offset)));
+    nextOffsets.forEach(
+        (partition, offset) -> offsets.put(partition, new OffsetAndMetadata(offset)));
     try {
       producer.sendOffsetsToTransaction(offsets, consumer.groupMetadata());
     } catch (NoSuchMethodError before25) {

@@ -39,23 +39,23 @@ public final class ZkAuthScenario {
 
   public static void main(String[] args) throws Exception {
     System.setProperty("java.security.auth.login.config", args[2]);
-    Path realm = Path.of(args[2]).resolveSibling("krb5.conf");
-    if (Files.exists(realm)) {
-      System.setProperty("java.security.krb5.conf", realm.toString());
+    Path krb5Conf = Path.of(args[2]).resolveSibling("krb5.conf");
+    if (Files.exists(krb5Conf)) {
+      System.setProperty("java.security.krb5.conf", krb5Conf.toString());
       // The server's IP address has no host name in the realm.
       System.setProperty(
-          "zookeeper.server.principal", Files.readString(realm.resolveSibling("principal")));
+          "zookeeper.server.principal", Files.readString(krb5Conf.resolveSibling("principal")));
     }
     // Turn FIPS mode off, because 3.9 clients otherwise disable DIGEST-MD5.
     System.setProperty("zookeeper.fips-mode", "false");
-    ZkAuthScenario calls = new ZkAuthScenario(args[0], args[1]);
+    ZkAuthScenario scenario = new ZkAuthScenario(args[0], args[1]);
     if (args.length == 3) {
-      calls.createWithEachAcl();
-      calls.digestAuth();
-      calls.unsupportedSchemes();
+      scenario.createWithEachAcl();
+      scenario.digestAuth();
+      scenario.unsupportedSchemes();
       return;
     }
-    calls.sasl(args[3]);
+    scenario.sasl(args[3]);
   }
 
   /** Creates and reads nodes with valid and invalid ACLs, without authenticating. */

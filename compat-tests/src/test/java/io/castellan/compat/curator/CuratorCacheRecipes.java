@@ -113,13 +113,13 @@ final class CuratorCacheRecipes implements CuratorRecipeRunner.RecipeSuite {
       CuratorFramework client1, CuratorFramework client2, String path) throws Exception {
     BlockingQueue<String> seen = new LinkedBlockingQueue<>();
     try (PersistentWatcher watcher = new PersistentWatcher(client1, path, true)) {
-      CountDownLatch set = new CountDownLatch(1);
-      watcher.getResetListenable().addListener(set::countDown);
+      CountDownLatch watchSet = new CountDownLatch(1);
+      watcher.getResetListenable().addListener(watchSet::countDown);
       watcher.getListenable().addListener(event -> seen.add(event.getType() + event.getPath()));
       watcher.start();
       CuratorRecipeRunner.check(
           "PersistentWatcher sets its watch",
-          set.await(CuratorRecipeRunner.WAIT_SECONDS, TimeUnit.SECONDS));
+          watchSet.await(CuratorRecipeRunner.WAIT_SECONDS, TimeUnit.SECONDS));
       client2.create().forPath(path, DATA);
       client2.create().forPath(path + "/deep", DATA);
       client2.delete().forPath(path + "/deep");

@@ -67,13 +67,13 @@ final class CuratorLeaderElectionRecipes implements CuratorRecipeRunner.RecipeSu
 
     @Override
     public void takeLeadership(CuratorFramework client) throws InterruptedException {
-      change(1);
+      addLeaders(1);
       pastLeaders.add(Long.toString(System.identityHashCode(client)));
       TimeUnit.MILLISECONDS.sleep(20);
-      change(-1);
+      addLeaders(-1);
     }
 
-    private synchronized void change(int delta) {
+    private synchronized void addLeaders(int delta) {
       leaders += delta;
       overlapped |= leaders > 1;
     }

@@ -96,17 +96,17 @@ final class CuratorLockRecipes implements CuratorRecipeRunner.RecipeSuite {
       throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(4);
     try {
-      List<Callable<Boolean>> all =
+      List<Callable<Boolean>> tasks =
           List.of(
               () -> incrementUnderLock(new InterProcessMutex(client1, path)),
               () -> incrementUnderLock(new InterProcessMutex(client2, path)),
               () -> incrementUnderLock(new InterProcessMutex(client1, path)),
               () -> incrementUnderLock(new InterProcessMutex(client2, path)));
-      for (var counted : threads.invokeAll(all)) {
-        counted.get(60, TimeUnit.SECONDS);
+      for (var result : threads.invokeAll(tasks)) {
+        result.get(60, TimeUnit.SECONDS);
       }
       CuratorRecipeRunner.check(
-          "no increment under the mutex is lost", counter == all.size() * ROUNDS);
+          "no increment under the mutex is lost", counter == tasks.size() * ROUNDS);
     } finally {
       threads.shutdownNow();
     }

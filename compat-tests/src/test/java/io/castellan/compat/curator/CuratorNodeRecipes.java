@@ -73,7 +73,7 @@ final class CuratorNodeRecipes implements CuratorRecipeRunner.RecipeSuite {
 
   private static void checkTransactions(CuratorFramework client1, String path) throws Exception {
     client1.createContainers(path);
-    List<CuratorTransactionResult> done =
+    List<CuratorTransactionResult> results =
         client1
             .transaction()
             .forOperations(
@@ -83,7 +83,7 @@ final class CuratorNodeRecipes implements CuratorRecipeRunner.RecipeSuite {
                 client1.transactionOp().delete().forPath(path + "/b"));
     CuratorRecipeRunner.check(
         "a transaction applies all of its operations",
-        done.size() == 4 && client1.checkExists().forPath(path + "/b") == null);
+        results.size() == 4 && client1.checkExists().forPath(path + "/b") == null);
     try {
       client1
           .transaction()
@@ -121,13 +121,13 @@ final class CuratorNodeRecipes implements CuratorRecipeRunner.RecipeSuite {
       CuratorRecipeRunner.check(
           "PersistentNode creates its znode before the session is killed",
           node.waitForInitialCreate(10, TimeUnit.SECONDS));
-      long before = client2.checkExists().forPath(path).getEphemeralOwner();
+      long oldSessionId = client2.checkExists().forPath(path).getEphemeralOwner();
       killSession(client1.getZookeeperClient().getZooKeeper(), client1);
       CuratorRecipeRunner.await(
           "PersistentNode recreates its znode with a new session",
           () -> {
             var stat = client2.checkExists().forPath(path);
-            return stat != null && stat.getEphemeralOwner() != before;
+            return stat != null && stat.getEphemeralOwner() != oldSessionId;
           });
     }
   }

@@ -38,7 +38,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
 
   private final ApacheRelease release;
   private final String extraClassPath;
-  private final List<String> jvm;
+  private final List<String> jvmOptions;
   private final Duration timeout;
   private @Nullable HostProcess host;
 
@@ -48,10 +48,10 @@ public final class ApacheCliToolRunner implements AutoCloseable {
   }
 
   private ApacheCliToolRunner(
-      ApacheRelease release, String extraClassPath, List<String> jvm, Duration timeout) {
+      ApacheRelease release, String extraClassPath, List<String> jvmOptions, Duration timeout) {
     this.release = release;
     this.extraClassPath = extraClassPath;
-    this.jvm = jvm;
+    this.jvmOptions = jvmOptions;
     this.timeout = timeout;
   }
 
@@ -75,9 +75,9 @@ public final class ApacheCliToolRunner implements AutoCloseable {
 
   /** Returns a copy of this runner with additional JVM options. */
   public ApacheCliToolRunner withJvmOptions(List<String> options) {
-    List<String> all = new ArrayList<>(jvm);
-    all.addAll(options);
-    return new ApacheCliToolRunner(release, extraClassPath, all, timeout);
+    List<String> combined = new ArrayList<>(jvmOptions);
+    combined.addAll(options);
+    return new ApacheCliToolRunner(release, extraClassPath, combined, timeout);
   }
 
   /** Returns the process id of the tool JVM, starting it if necessary. */
@@ -132,7 +132,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
 
   private HostProcess ensureHostRunning() {
     if (host == null || !host.process.isAlive()) {
-      host = HostProcess.start(release, extraClassPath, jvm);
+      host = HostProcess.start(release, extraClassPath, jvmOptions);
     }
     return host;
   }
@@ -148,8 +148,9 @@ public final class ApacheCliToolRunner implements AutoCloseable {
   /** A running {@link CliToolJvmMain} JVM and its streams. */
   private record HostProcess(
       Process process, DataOutputStream requests, DataInputStream responses, Path log) {
-    static HostProcess start(ApacheRelease release, String extraClassPath, List<String> jvm) {
-      List<String> flags = new ArrayList<>(jvm);
+    static HostProcess start(
+        ApacheRelease release, String extraClassPath, List<String> jvmOptions) {
+      List<String> flags = new ArrayList<>(jvmOptions);
       flags.addAll(
           List.of(
               "-Xshare:auto",

@@ -43,14 +43,18 @@ public final class ApacheServerLauncher {
    * @param lines additional zoo.cfg lines
    */
   public static ServerProcess zooKeeper(
-      ApacheRelease release, Path directory, int port, List<String> lines, List<String> jvm) {
-    return zooKeeper(release, zooCfg(directory, port, lines), port, jvm);
+      ApacheRelease release,
+      Path directory,
+      int port,
+      List<String> lines,
+      List<String> jvmOptions) {
+    return zooKeeper(release, zooCfg(directory, port, lines), port, jvmOptions);
   }
 
   /** Starts a ZooKeeper server from an existing zoo.cfg, which the server may have rewritten. */
   public static ServerProcess zooKeeper(
-      ApacheRelease release, Path zooCfg, int port, List<String> jvm) {
-    List<String> flags = new ArrayList<>(jvm);
+      ApacheRelease release, Path zooCfg, int port, List<String> jvmOptions) {
+    List<String> flags = new ArrayList<>(jvmOptions);
     flags.addAll(release.jvmFlags("WARN"));
     return ServerProcess.start(
         release.id(),
@@ -92,8 +96,8 @@ public final class ApacheServerLauncher {
       int port,
       String zooKeeperConnect,
       List<String> lines,
-      List<String> jvm) {
-    List<String> flags = new ArrayList<>(jvm);
+      List<String> jvmOptions) {
+    List<String> flags = new ArrayList<>(jvmOptions);
     flags.addAll(release.jvmFlags("WARN"));
     return ServerProcess.start(
         release.id(),
@@ -115,7 +119,11 @@ public final class ApacheServerLauncher {
    * @param controllerPort the controller listener's port, used only by the server itself
    */
   public static ServerProcess kraft(
-      ApacheRelease release, Path directory, int port, int controllerPort, List<String> jvm) {
+      ApacheRelease release,
+      Path directory,
+      int port,
+      int controllerPort,
+      List<String> jvmOptions) {
     Path properties =
         write(
             directory.resolve("server.properties"),
@@ -144,7 +152,7 @@ public final class ApacheServerLauncher {
     if (!Files.exists(directory.resolve("logs"))) {
       format(release, directory, properties);
     }
-    List<String> flags = new ArrayList<>(jvm);
+    List<String> flags = new ArrayList<>(jvmOptions);
     flags.addAll(release.jvmFlags("WARN"));
     return ServerProcess.start(
         release.id(),
@@ -232,7 +240,7 @@ public final class ApacheServerLauncher {
 
   /** Writes a standalone server's zoo.cfg, for either Apache ZooKeeper or Castellan. */
   static Path zooCfg(Path directory, int port, List<String> lines) {
-    List<String> all =
+    List<String> config =
         new ArrayList<>(
             List.of(
                 "tickTime=2000",
@@ -242,14 +250,14 @@ public final class ApacheServerLauncher {
                 "maxClientCnxns=0",
                 "admin.enableServer=false",
                 "4lw.commands.whitelist=*"));
-    all.addAll(lines);
-    return write(directory.resolve("zoo.cfg"), all);
+    config.addAll(lines);
+    return write(directory.resolve("zoo.cfg"), config);
   }
 
   /** Writes a single broker's server.properties, for either Apache Kafka or Castellan. */
   static Path serverProperties(
       Path directory, int port, String zooKeeperConnect, List<String> lines) {
-    List<String> all =
+    List<String> config =
         new ArrayList<>(
             List.of(
                 "broker.id=0",
@@ -265,8 +273,8 @@ public final class ApacheServerLauncher {
                 "transaction.state.log.replication.factor=1",
                 "transaction.state.log.min.isr=1",
                 "group.initial.rebalance.delay.ms=0"));
-    all.addAll(lines);
-    return write(directory.resolve("server.properties"), all);
+    config.addAll(lines);
+    return write(directory.resolve("server.properties"), config);
   }
 
   /** Writes lines to a file, such as a config file, and returns its path. */

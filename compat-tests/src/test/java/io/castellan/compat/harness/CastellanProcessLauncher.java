@@ -39,25 +39,26 @@ public final class CastellanProcessLauncher {
 
   /** Starts only the ZooKeeper server, with the given JVM options. */
   public static ServerProcess zooKeeper(
-      Path directory, int port, List<String> lines, List<String> jvm) {
+      Path directory, int port, List<String> lines, List<String> jvmOptions) {
     if (USE_APACHE) {
       return ApacheServerLauncher.zooKeeper(
-          ApacheRelease.ZOOKEEPER_3_9_6, directory, port, lines, jvm);
+          ApacheRelease.ZOOKEEPER_3_9_6, directory, port, lines, jvmOptions);
     }
-    return zooKeeper(ApacheServerLauncher.zooCfg(directory, port, lines), port, jvm);
+    return zooKeeper(ApacheServerLauncher.zooCfg(directory, port, lines), port, jvmOptions);
   }
 
   /**
    * Starts only the ZooKeeper server from an existing zoo.cfg, which the server may have rewritten.
    */
-  public static ServerProcess zooKeeper(Path zooCfg, int port, List<String> jvm) {
+  public static ServerProcess zooKeeper(Path zooCfg, int port, List<String> jvmOptions) {
     if (USE_APACHE) {
-      return ApacheServerLauncher.zooKeeper(ApacheRelease.ZOOKEEPER_3_9_6, zooCfg, port, jvm);
+      return ApacheServerLauncher.zooKeeper(
+          ApacheRelease.ZOOKEEPER_3_9_6, zooCfg, port, jvmOptions);
     }
     return start(
         zooCfg.resolveSibling(""),
         ReadinessProbe.zooKeeper(port),
-        jvm,
+        jvmOptions,
         "--zoo-cfg",
         zooCfg.toString());
   }
@@ -71,15 +72,23 @@ public final class CastellanProcessLauncher {
 
   /** Starts only the broker, with the given JVM options. */
   public static ServerProcess kafka(
-      Path directory, int port, String zooKeeperConnect, List<String> lines, List<String> jvm) {
+      Path directory,
+      int port,
+      String zooKeeperConnect,
+      List<String> lines,
+      List<String> jvmOptions) {
     if (USE_APACHE) {
       return ApacheServerLauncher.kafka(
-          ApacheRelease.KAFKA_3_4_1, directory, port, zooKeeperConnect, lines, jvm);
+          ApacheRelease.KAFKA_3_4_1, directory, port, zooKeeperConnect, lines, jvmOptions);
     }
     Path properties =
         ApacheServerLauncher.serverProperties(directory, port, zooKeeperConnect, lines);
     return start(
-        directory, ReadinessProbe.kafka(port), jvm, "--server-properties", properties.toString());
+        directory,
+        ReadinessProbe.kafka(port),
+        jvmOptions,
+        "--server-properties",
+        properties.toString());
   }
 
   /**
@@ -87,11 +96,15 @@ public final class CastellanProcessLauncher {
    * servers would.
    */
   public static ServerProcess combined(
-      Path directory, int zooKeeperPort, int kafkaPort, List<String> lines, List<String> jvm) {
+      Path directory,
+      int zooKeeperPort,
+      int kafkaPort,
+      List<String> lines,
+      List<String> jvmOptions) {
     return start(
         directory,
         ReadinessProbe.zooKeeper(zooKeeperPort).and(ReadinessProbe.kafka(kafkaPort)),
-        jvm,
+        jvmOptions,
         writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
   }
 
@@ -123,24 +136,26 @@ public final class CastellanProcessLauncher {
   }
 
   private static ServerProcess start(
-      Path directory, ReadinessProbe ready, List<String> jvm, String... arguments) {
-    List<String> all = new ArrayList<>(List.of("run"));
-    all.addAll(List.of(arguments));
+      Path directory, ReadinessProbe ready, List<String> jvmOptions, String... arguments) {
+    List<String> commandLine = new ArrayList<>(List.of("run"));
+    commandLine.addAll(List.of(arguments));
     String script = System.getProperty("castellan.command", "");
     if (!script.isEmpty()) {
-      all.add(0, script);
+      commandLine.add(0, script);
       return ServerProcess.start(
               "castellan",
-              all,
+              commandLine,
               directory,
               Map.of(
                   "CASTELLAN_OPTS",
-                  jvm.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS) ? "" : String.join(" ", jvm)),
+                  jvmOptions.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)
+                      ? ""
+                      : String.join(" ", jvmOptions)),
               ready,
               START_TIMEOUT)
           .withLogErrorCheck(ServerOutputErrorCheck.of());
     }
-    return start(classPath(), directory, ready, jvm, all);
+    return start(classPath(), directory, ready, jvmOptions, commandLine);
   }
 
   /** Runs the main class from the given class path. */
@@ -148,10 +163,10 @@ public final class CastellanProcessLauncher {
       String classPath,
       Path directory,
       ReadinessProbe ready,
-      List<String> jvm,
+      List<String> jvmOptions,
       List<String> arguments) {
-    List<String> flags = new ArrayList<>(jvm);
-    if (jvm.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
+    List<String> flags = new ArrayList<>(jvmOptions);
+    if (jvmOptions.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
       // Make Netty's leak detector track every buffer.
       flags.add("-Dio.netty.leakDetection.level=paranoid");
     }

@@ -12,21 +12,21 @@ import org.jspecify.annotations.Nullable;
  * belong to no tool goes to the JVM's original standard error.
  */
 final class CliToolOutputRouter extends OutputStream {
-  private final boolean error;
-  private final PrintStream host;
+  private final boolean isStandardError;
+  private final PrintStream originalErr;
 
-  private CliToolOutputRouter(boolean error, PrintStream host) {
-    this.error = error;
-    this.host = host;
+  private CliToolOutputRouter(boolean isStandardError, PrintStream originalErr) {
+    this.isStandardError = isStandardError;
+    this.originalErr = originalErr;
   }
 
   /** Replaces {@code System.out} and {@code System.err}, and returns the new standard output. */
-  static PrintStream install(PrintStream host) {
+  static PrintStream install(PrintStream originalErr) {
     PrintStream out =
-        new PrintStream(new CliToolOutputRouter(false, host), true, StandardCharsets.UTF_8);
+        new PrintStream(new CliToolOutputRouter(false, originalErr), true, StandardCharsets.UTF_8);
     System.setOut(out);
     System.setErr(
-        new PrintStream(new CliToolOutputRouter(true, host), true, StandardCharsets.UTF_8));
+        new PrintStream(new CliToolOutputRouter(true, originalErr), true, StandardCharsets.UTF_8));
     return out;
   }
 
@@ -39,9 +39,9 @@ final class CliToolOutputRouter extends OutputStream {
   public void write(byte[] bytes, int offset, int length) {
     @Nullable InProcessCliToolInvocation invocation = InProcessCliToolInvocation.current();
     if (invocation == null) {
-      host.write(bytes, offset, length);
+      originalErr.write(bytes, offset, length);
     } else {
-      invocation.captureOutput(error, bytes, offset, length);
+      invocation.captureOutput(isStandardError, bytes, offset, length);
     }
   }
 }

@@ -49,10 +49,10 @@ class CompatHarnessTest {
   @Test
   void reportsToolExitCodeAndOutputStreams() {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
-      CliToolResult wrong = tools.run(ApacheCliTool.TOPICS, "--create");
-      assertEquals(1, wrong.exitCode());
-      assertTrue(wrong.err().contains("--bootstrap-server"), wrong::err);
-      assertEquals("", wrong.out());
+      CliToolResult failedRun = tools.run(ApacheCliTool.TOPICS, "--create");
+      assertEquals(1, failedRun.exitCode());
+      assertTrue(failedRun.err().contains("--bootstrap-server"), failedRun::err);
+      assertEquals("", failedRun.out());
     }
   }
 

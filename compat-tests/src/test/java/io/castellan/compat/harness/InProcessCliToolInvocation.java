@@ -152,9 +152,9 @@ final class InProcessCliToolInvocation {
     return Arrays.asList(Arrays.copyOf(threads, group.enumerate(threads)));
   }
 
-  private void runHooks(Set<Thread> before) {
+  private void runHooks(Set<Thread> hooksBefore) {
     List<Thread> toolHooks = new ArrayList<>(hooks().keySet());
-    toolHooks.removeAll(before);
+    toolHooks.removeAll(hooksBefore);
     toolHooks.forEach(Thread::start);
     for (Thread hook : toolHooks) {
       try {

@@ -18,9 +18,10 @@ import java.util.concurrent.ThreadLocalRandom;
  * use separate ranges.
  */
 public final class PortAllocator {
-  private static final int RANGE = 10_000;
-  private static final int FIRST = 12_000 + RANGE * (Integer.getInteger("castellan.fork", 1) % 2);
-  private static final int LAST = FIRST + RANGE;
+  private static final int PORTS_PER_JVM = 10_000;
+  private static final int FIRST_PORT =
+      12_000 + PORTS_PER_JVM * (Integer.getInteger("castellan.fork", 1) % 2);
+  private static final int PORT_LIMIT = FIRST_PORT + PORTS_PER_JVM;
   private static final Set<Integer> ALLOCATED = ConcurrentHashMap.newKeySet();
 
   private PortAllocator() {}
@@ -28,12 +29,12 @@ public final class PortAllocator {
   /** Returns an unused port. */
   public static int free() {
     for (int attempt = 0; attempt < 1_000; attempt++) {
-      int port = ThreadLocalRandom.current().nextInt(FIRST, LAST);
+      int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, PORT_LIMIT);
       if (ALLOCATED.add(port) && isFree(port)) {
         return port;
       }
     }
-    throw new IllegalStateException("No free port between " + FIRST + " and " + LAST);
+    throw new IllegalStateException("No free port between " + FIRST_PORT + " and " + PORT_LIMIT);
   }
 
   /** Returns an offset that, added to each of the given ports, yields unused ports. */
@@ -41,14 +42,16 @@ public final class PortAllocator {
     IntSummaryStatistics range = Arrays.stream(ports).summaryStatistics();
     for (int attempt = 0; attempt < 1_000; attempt++) {
       int offset =
-          ThreadLocalRandom.current().nextInt(FIRST - range.getMin(), LAST - range.getMax());
+          ThreadLocalRandom.current()
+              .nextInt(FIRST_PORT - range.getMin(), PORT_LIMIT - range.getMax());
       if (Arrays.stream(ports)
           .map(port -> port + offset)
           .allMatch(port -> ALLOCATED.add(port) && isFree(port))) {
         return offset;
       }
     }
-    throw new IllegalStateException("Not enough free ports between " + FIRST + " and " + LAST);
+    throw new IllegalStateException(
+        "Not enough free ports between " + FIRST_PORT + " and " + PORT_LIMIT);
   }
 
   private static boolean isFree(int port) {

@@ -55,7 +55,7 @@ public record ZkAndBrokerProcesses(
     int zooKeeperPort = PortAllocator.free();
     int kafkaPort = PortAllocator.free();
     long startNanos = System.nanoTime();
-    CompletableFuture<ServerProcess> starting =
+    CompletableFuture<ServerProcess> zooKeeperStart =
         CompletableFuture.supplyAsync(
             () ->
                 ApacheServerLauncher.zooKeeper(
@@ -74,13 +74,13 @@ public record ZkAndBrokerProcesses(
               brokerLines,
               kafkaJvm);
       return new ZkAndBrokerProcesses(
-          starting.join(),
+          zooKeeperStart.join(),
           kafka,
           zooKeeperPort,
           kafkaPort,
           Duration.ofNanos(System.nanoTime() - startNanos));
     } catch (RuntimeException e) {
-      starting.join().close();
+      zooKeeperStart.join().close();
       throw e;
     }
   }

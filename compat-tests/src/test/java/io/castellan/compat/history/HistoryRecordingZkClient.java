@@ -27,7 +27,7 @@ final class HistoryRecordingZkClient implements Runnable {
   private final Random random;
   private final AtomicLong acknowledged;
   private final ReconnectingZkSession session = new ReconnectingZkSession(TIMEOUT_MS);
-  private final List<RecordedZkOperation> events = new ArrayList<>();
+  private final List<RecordedZkOperation> operations = new ArrayList<>();
   private int count;
 
   HistoryRecordingZkClient(
@@ -38,8 +38,8 @@ final class HistoryRecordingZkClient implements Runnable {
     this.acknowledged = acknowledged;
   }
 
-  List<RecordedZkOperation> events() {
-    return events;
+  List<RecordedZkOperation> operations() {
+    return operations;
   }
 
   int expirations() {
@@ -78,13 +78,14 @@ final class HistoryRecordingZkClient implements Runnable {
   }
 
   private void performRandomOperation() throws IOException {
-    String shared = ZkConsistencyWorkload.register(random.nextInt(ZkConsistencyWorkload.REGISTERS));
+    String sharedPath =
+        ZkConsistencyWorkload.register(random.nextInt(ZkConsistencyWorkload.REGISTERS));
     int choice = random.nextInt(100);
     String value = "c" + number + "-" + count++;
     if (choice < 50) {
-      write(RecordedZkOperation.Kind.SET, shared, value);
+      write(RecordedZkOperation.Kind.SET, sharedPath, value);
     } else if (choice < 80) {
-      read(shared);
+      read(sharedPath);
     } else {
       write(RecordedZkOperation.Kind.CREATE, ZkConsistencyWorkload.ROOT + "/" + value, value);
     }
@@ -92,7 +93,7 @@ final class HistoryRecordingZkClient implements Runnable {
 
   private void write(RecordedZkOperation.Kind kind, String path, String value) throws IOException {
     long startNanos = System.nanoTime();
-    events.add(
+    operations.add(
         new RecordedZkOperation(
             kind, path, value, startNanos, RecordedZkOperation.NO_RESPONSE, 0, 0));
     RawZkResponse response =
@@ -107,8 +108,8 @@ final class HistoryRecordingZkClient implements Runnable {
     }
     acknowledged.incrementAndGet();
     long endNanos = System.nanoTime();
-    events.set(
-        events.size() - 1,
+    operations.set(
+        operations.size() - 1,
         new RecordedZkOperation(
             kind, path, value, startNanos, endNanos, response.zxid(), response.zxid()));
   }
@@ -120,7 +121,7 @@ final class HistoryRecordingZkClient implements Runnable {
       session.close();
       return;
     }
-    events.add(
+    operations.add(
         new RecordedZkOperation(
             RecordedZkOperation.Kind.GET,
             path,

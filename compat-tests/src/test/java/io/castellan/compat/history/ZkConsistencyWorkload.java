@@ -113,7 +113,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
   public void check() {
     ZkLinearizabilityChecker checker =
         new ZkLinearizabilityChecker(
-            clients.stream().map(HistoryRecordingZkClient::events).toList());
+            clients.stream().map(HistoryRecordingZkClient::operations).toList());
     checker.check();
     for (int i = 0; i < REGISTERS; i++) {
       String text = call(RawZkRequestFactory.read(4, register(i), false)).text();
@@ -124,17 +124,17 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
   }
 
   /** Runs an operation after a sync, in a new session on any available server. */
-  private RawZkResponse call(RawZkRequest op) {
+  private RawZkResponse call(RawZkRequest request) {
     List<RawZkResponse> responses = new ArrayList<>();
     Await.until(
-        op.label(),
+        request.label(),
         TIMEOUT,
         () -> {
           for (int port : ports) {
             try (ReconnectingZkSession session = new ReconnectingZkSession(5_000)) {
               session.connect(port);
               session.call(RawZkRequestFactory.sync("/"));
-              responses.add(session.call(op));
+              responses.add(session.call(request));
               return true;
             } catch (IOException unreachable) {
               // Try the next server.

@@ -28,10 +28,10 @@ final class ZkLinearizabilityChecker {
   ZkLinearizabilityChecker(List<List<RecordedZkOperation>> histories) {
     this.histories = histories;
     for (List<RecordedZkOperation> history : histories) {
-      for (RecordedZkOperation event : history) {
-        if (event.isWrite()) {
-          writes.add(event);
-          byValue.put(event.value(), event);
+      for (RecordedZkOperation operation : history) {
+        if (operation.isWrite()) {
+          writes.add(operation);
+          byValue.put(operation.value(), operation);
         }
       }
     }
@@ -68,33 +68,34 @@ final class ZkLinearizabilityChecker {
   }
 
   private static List<RecordedZkOperation> sorted(
-      List<RecordedZkOperation> events, java.util.function.ToLongFunction<RecordedZkOperation> by) {
-    return events.stream().sorted(Comparator.comparingLong(by)).toList();
+      List<RecordedZkOperation> operations,
+      java.util.function.ToLongFunction<RecordedZkOperation> by) {
+    return operations.stream().sorted(Comparator.comparingLong(by)).toList();
   }
 
   private void checkSessionOrder(List<RecordedZkOperation> history) {
     Map<String, RecordedZkOperation> lastSeen = new HashMap<>();
     long seenZxid = 0;
-    for (RecordedZkOperation event : history) {
-      if (!event.isAcknowledged()) {
+    for (RecordedZkOperation operation : history) {
+      if (!operation.isAcknowledged()) {
         continue;
       }
-      if (event.seenZxid() < seenZxid) {
+      if (operation.seenZxid() < seenZxid) {
         throw new AssertionError(
-            event
+            operation
                 + " was served at zxid 0x"
-                + Long.toHexString(event.seenZxid())
+                + Long.toHexString(operation.seenZxid())
                 + ", but the session had already seen zxid 0x"
                 + Long.toHexString(seenZxid));
       }
-      seenZxid = event.seenZxid();
-      if (event.kind() == RecordedZkOperation.Kind.GET) {
-        checkReadMatchesWrite(event);
+      seenZxid = operation.seenZxid();
+      if (operation.kind() == RecordedZkOperation.Kind.GET) {
+        checkReadMatchesWrite(operation);
       }
-      RecordedZkOperation before = lastSeen.put(event.path(), event);
-      if (before != null && event.zxid() < before.zxid()) {
+      RecordedZkOperation before = lastSeen.put(operation.path(), operation);
+      if (before != null && operation.zxid() < before.zxid()) {
         throw new AssertionError(
-            event + " has a lower zxid than the earlier " + before + " in the same session");
+            operation + " has a lower zxid than the earlier " + before + " in the same session");
       }
     }
   }

@@ -43,7 +43,7 @@ class AdminToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2", "KAFKA_4_4_0"})
   void configsToolOutputMatchesApacheKafka(ApacheRelease release) {
     Path files = WORKSPACE.directory("files");
-    compare(release, session -> ConfigsCliScenario.run(session, files));
+    compare(release, recorder -> ConfigsCliScenario.run(recorder, files));
   }
 
   /** The group output of the 4.x tools is compared in {@link Kafka4ToolsParityTest}. */
@@ -51,7 +51,7 @@ class AdminToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void consumerGroupsToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
-        release, session -> ConsumerGroupsCliScenario.run(session, WORKSPACE.directory("files")));
+        release, recorder -> ConsumerGroupsCliScenario.run(recorder, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
@@ -66,14 +66,14 @@ class AdminToolsParityTest {
   void oldConsumerGroupToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
         release,
-        session -> LegacyConsumerGroupsCliScenario.run(session, WORKSPACE.directory("files")));
+        recorder -> LegacyConsumerGroupsCliScenario.run(recorder, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void deleteRecordsToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
-        release, session -> LogDirAdminCliScenario.run(session, WORKSPACE.directory("files"), 0));
+        release, recorder -> LogDirAdminCliScenario.run(recorder, WORKSPACE.directory("files"), 0));
   }
 
   private static void compare(ApacheRelease release, Consumer<KafkaCliTranscriptRecorder> script) {

@@ -18,46 +18,46 @@ import java.util.stream.IntStream;
 final class BasicKafkaCliScenario {
   private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
 
-  private final KafkaCliTranscriptRecorder session;
+  private final KafkaCliTranscriptRecorder recorder;
   private final String brokerOption;
   private final String prefix;
 
-  private BasicKafkaCliScenario(KafkaCliTranscriptRecorder session) {
-    this.session = session;
+  private BasicKafkaCliScenario(KafkaCliTranscriptRecorder recorder) {
+    this.recorder = recorder;
     // The console producer and GetOffsetShell of 2.7 are the last that take --broker-list.
-    brokerOption = session.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list";
-    prefix = "v" + session.release().version().replace('.', '-');
+    brokerOption = recorder.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list";
+    prefix = "v" + recorder.release().version().replace('.', '-');
   }
 
   /** Runs all commands of the scenario. */
-  static void run(KafkaCliTranscriptRecorder session) {
-    BasicKafkaCliScenario script = new BasicKafkaCliScenario(session);
-    script.manageTopics();
-    if (!session.release().isAtLeast(3, 0)) {
-      script.manageTopicsOnZooKeeper();
+  static void run(KafkaCliTranscriptRecorder recorder) {
+    BasicKafkaCliScenario scenario = new BasicKafkaCliScenario(recorder);
+    scenario.manageTopics();
+    if (!recorder.release().isAtLeast(3, 0)) {
+      scenario.manageTopicsOnZooKeeper();
     }
-    script.produceAndConsumeEveryCodec();
-    script.consumeAsAGroup();
-    script.manageConfigs();
-    script.runPerfTools();
-    script.deleteTopics();
+    scenario.produceAndConsumeEveryCodec();
+    scenario.consumeAsAGroup();
+    scenario.manageConfigs();
+    scenario.runPerfTools();
+    scenario.deleteTopics();
   }
 
   private void manageTopics() {
     String topic = prefix + "-managed";
-    session.run(
+    recorder.run(
         TOPICS, "--create --topic " + topic + " --partitions 2 --config retention.ms=3600000");
-    session.run(TOPICS, "--create --topic " + topic);
-    session.run(TOPICS, "--create --if-not-exists --topic " + topic);
-    session.run(TOPICS, "--create --topic " + topic + "2 --replication-factor 3 --partitions 1");
-    session.run(TOPICS, "--create --topic bad/name");
-    session.run(TOPICS, "--create --topic " + topic + "3 --config no.such.key=1");
-    session.run(TOPICS, "--describe --topic " + topic);
-    session.run(TOPICS, "--alter --topic " + topic + " --partitions 4");
-    session.run(TOPICS, "--alter --topic " + topic + " --partitions 1");
-    session.run(TOPICS, "--describe --topic " + topic);
-    session.run(TOPICS, "--describe --topic " + prefix + "-missing");
-    session.list(TOPICS, prefix);
+    recorder.run(TOPICS, "--create --topic " + topic);
+    recorder.run(TOPICS, "--create --if-not-exists --topic " + topic);
+    recorder.run(TOPICS, "--create --topic " + topic + "2 --replication-factor 3 --partitions 1");
+    recorder.run(TOPICS, "--create --topic bad/name");
+    recorder.run(TOPICS, "--create --topic " + topic + "3 --config no.such.key=1");
+    recorder.run(TOPICS, "--describe --topic " + topic);
+    recorder.run(TOPICS, "--alter --topic " + topic + " --partitions 4");
+    recorder.run(TOPICS, "--alter --topic " + topic + " --partitions 1");
+    recorder.run(TOPICS, "--describe --topic " + topic);
+    recorder.run(TOPICS, "--describe --topic " + prefix + "-missing");
+    recorder.list(TOPICS, prefix);
   }
 
   /**
@@ -66,32 +66,32 @@ final class BasicKafkaCliScenario {
    */
   private void manageTopicsOnZooKeeper() {
     String topic = prefix + "-on-zookeeper";
-    session.runOnZooKeeper(
+    recorder.runOnZooKeeper(
         TOPICS, "--create --topic " + topic + " --partitions 2 --replication-factor 1");
-    session.runOnZooKeeper(
+    recorder.runOnZooKeeper(
         TOPICS, "--create --topic " + topic + " --partitions 2 --replication-factor 1");
-    session.runOnZooKeeper(TOPICS, "--describe --topic " + topic);
-    session.runOnZooKeeper(TOPICS, "--alter --topic " + topic + " --partitions 3");
-    session.produce(List.of("one", "two"), brokerOption, "--topic " + topic);
-    session.run(
+    recorder.runOnZooKeeper(TOPICS, "--describe --topic " + topic);
+    recorder.runOnZooKeeper(TOPICS, "--alter --topic " + topic + " --partitions 3");
+    recorder.produce(List.of("one", "two"), brokerOption, "--topic " + topic);
+    recorder.run(
         CONSOLE_CONSUMER,
         "--topic " + topic + " --from-beginning --max-messages 2 --timeout-ms 20000");
     String entity = "--entity-type topics --entity-name " + topic;
-    session.runOnZooKeeper(CONFIGS, entity + " --alter --add-config retention.ms=7200000");
-    session.runOnZooKeeper(CONFIGS, entity + " --describe");
-    session.run(TOPICS, "--describe --topic " + topic);
-    session.runOnZooKeeper(TOPICS, "--delete --topic " + topic);
+    recorder.runOnZooKeeper(CONFIGS, entity + " --alter --add-config retention.ms=7200000");
+    recorder.runOnZooKeeper(CONFIGS, entity + " --describe");
+    recorder.run(TOPICS, "--describe --topic " + topic);
+    recorder.runOnZooKeeper(TOPICS, "--delete --topic " + topic);
   }
 
   private void produceAndConsumeEveryCodec() {
     String topic = prefix + "-records";
-    session.run(TOPICS, "--create --topic " + topic + " --partitions 1");
+    recorder.run(TOPICS, "--create --topic " + topic + " --partitions 1");
     for (String codec : CODECS) {
       List<String> lines =
           IntStream.range(0, 20)
               .mapToObj(i -> headers() + "key-" + i + ":" + codec + " value " + i)
               .toList();
-      session.produce(
+      recorder.produce(
           lines,
           brokerOption,
           "--topic "
@@ -101,7 +101,7 @@ final class BasicKafkaCliScenario {
               + " --property parse.key=true --property key.separator=:"
               + (hasHeaders() ? " --property parse.headers=true" : ""));
     }
-    session.run(
+    recorder.run(
         CONSOLE_CONSUMER,
         "--topic "
             + topic
@@ -109,16 +109,16 @@ final class BasicKafkaCliScenario {
             + 20 * CODECS.size()
             + " --property print.key=true --property print.timestamp=true --property"
             + " print.partition=true --property print.offset=true --property print.headers=true");
-    session.run(
+    recorder.run(
         CONSOLE_CONSUMER,
         "--topic " + topic + " --partition 0 --offset 42 --max-messages 3 --timeout-ms 20000");
-    session.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -1");
-    session.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -2");
-    session.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time 1");
+    recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -1");
+    recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -2");
+    recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time 1");
   }
 
   private boolean hasHeaders() {
-    return session.release().isAtLeast(3, 2);
+    return recorder.release().isAtLeast(3, 2);
   }
 
   private String headers() {
@@ -128,54 +128,54 @@ final class BasicKafkaCliScenario {
   private void consumeAsAGroup() {
     String topic = prefix + "-records";
     String group = prefix + "-group";
-    session.run(
+    recorder.run(
         CONSOLE_CONSUMER,
         "--topic "
             + topic
             + " --group "
             + group
             + " --from-beginning --max-messages 30 --timeout-ms 20000");
-    session.run(
+    recorder.run(
         CONSOLE_CONSUMER,
         "--topic " + topic + " --group " + group + " --max-messages 10 --timeout-ms 20000");
-    session.list(CONSUMER_GROUPS, prefix);
-    session.run(CONSUMER_GROUPS, "--describe --group " + group);
-    session.run(CONSUMER_GROUPS, "--describe --state --group " + group);
-    session.run(CONSUMER_GROUPS, "--describe --members --group " + group);
-    if (!session.release().isAtLeast(4, 0)) {
+    recorder.list(CONSUMER_GROUPS, prefix);
+    recorder.run(CONSUMER_GROUPS, "--describe --group " + group);
+    recorder.run(CONSUMER_GROUPS, "--describe --state --group " + group);
+    recorder.run(CONSUMER_GROUPS, "--describe --members --group " + group);
+    if (!recorder.release().isAtLeast(4, 0)) {
       // KIP-1043: a 4.x tool reports a missing group differently with DescribeGroups v6, which
       // 3.4.1 does not support.
-      session.run(CONSUMER_GROUPS, "--describe --group " + prefix + "-nobody");
+      recorder.run(CONSUMER_GROUPS, "--describe --group " + prefix + "-nobody");
     }
   }
 
   private void manageConfigs() {
     String entity = "--entity-type topics --entity-name " + prefix + "-records";
-    session.run(CONFIGS, entity + " --describe");
-    session.run(
+    recorder.run(CONFIGS, entity + " --describe");
+    recorder.run(
         CONFIGS,
         entity + " --alter --add-config max.message.bytes=2000000,cleanup.policy=[compact,delete]");
-    session.run(CONFIGS, entity + " --describe");
-    session.run(CONFIGS, entity + " --alter --add-config max.message.bytes=lots");
-    session.run(CONFIGS, entity + " --alter --delete-config max.message.bytes");
-    session.run(CONFIGS, entity + " --describe");
-    session.run(CONFIGS, "--entity-type topics --entity-name " + prefix + "-missing --describe");
+    recorder.run(CONFIGS, entity + " --describe");
+    recorder.run(CONFIGS, entity + " --alter --add-config max.message.bytes=lots");
+    recorder.run(CONFIGS, entity + " --alter --delete-config max.message.bytes");
+    recorder.run(CONFIGS, entity + " --describe");
+    recorder.run(CONFIGS, "--entity-type topics --entity-name " + prefix + "-missing --describe");
   }
 
   private void runPerfTools() {
     String topic = " --topic " + prefix + "-measured";
-    session.runPerfTool(
+    recorder.runPerfTool(
         PRODUCER_PERF,
         "--num-records 5000 --record-size 100 --throughput -1 --producer-props acks=1"
             + " bootstrap.servers=BROKER"
             + topic);
-    session.runPerfTool(
+    recorder.runPerfTool(
         CONSUMER_PERF, "--bootstrap-server BROKER --messages 5000 --timeout 20000" + topic);
   }
 
   private void deleteTopics() {
-    session.run(TOPICS, "--delete --topic " + prefix + "-managed");
-    session.run(TOPICS, "--delete --topic " + prefix + "-missing");
-    session.list(TOPICS, prefix);
+    recorder.run(TOPICS, "--delete --topic " + prefix + "-managed");
+    recorder.run(TOPICS, "--delete --topic " + prefix + "-missing");
+    recorder.list(TOPICS, prefix);
   }
 }

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class BrokerAndZkFailoverTest {
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 3;
-  private static final long PROGRESS = 100;
+  private static final long RECORDS_PER_STEP = 100;
   private static final List<String> BROKER_CONFIG =
       List.of(
           "zookeeper.session.timeout.ms=6000",
@@ -63,10 +63,10 @@ class BrokerAndZkFailoverTest {
             ApacheCliTool.TOPICS, "--create --topic t --partitions 3 --replication-factor 3");
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
         assertDescribeOutputsMatch(cluster, 0);
-        try (VerifyingProducers records =
+        try (VerifyingProducers producers =
             new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
           for (boolean killed : new boolean[] {true, false}) {
-            records.awaitMore(PROGRESS);
+            producers.awaitMore(RECORDS_PER_STEP);
             int leader = cluster.leader("t");
             ServerProcess victim = brokers.remove(leader);
             if (killed) {
@@ -76,18 +76,18 @@ class BrokerAndZkFailoverTest {
             }
             cluster.awaitInSync("t", BROKERS - 1, PARTITIONS);
             assertDescribeOutputsMatch(cluster, brokers.keySet().iterator().next());
-            records.awaitMore(PROGRESS);
+            producers.awaitMore(RECORDS_PER_STEP);
             brokers.put(leader, layout.start(cluster, leader));
             cluster.awaitInSync("t", BROKERS, PARTITIONS);
           }
           int zkLeader = ensemble.awaitLeader();
           ensemble.kill(zkLeader);
           ensemble.awaitLeader();
-          records.awaitMore(PROGRESS);
+          producers.awaitMore(RECORDS_PER_STEP);
           cluster.run(0, ApacheCliTool.TOPICS, "--create --topic late --partitions 3");
           cluster.awaitInSync("late", 1, PARTITIONS);
           layout.start(ensemble, List.of(zkLeader));
-          records.stopAndVerify();
+          producers.stopAndVerify();
         }
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
         brokers.values().forEach(ServerProcess::stop);

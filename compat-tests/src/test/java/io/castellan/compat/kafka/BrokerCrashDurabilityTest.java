@@ -61,14 +61,15 @@ class BrokerCrashDurabilityTest {
   void keepsEveryAcknowledgedRecordOfRecreatedTopic(@TempDir Path directory) {
     // Checkpoint log start offsets often enough that most incarnations of the topic appear in the
     // checkpoint.
-    List<String> lines = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
+    List<String> brokerConfig = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
         // successive rounds kill the broker at each of the client's five steps in turn
         int killAt = 52 + 7 * round;
         List<String> acknowledged;
-        try (ZkAndBrokerProcesses servers = ZkAndBrokerProcesses.castellan(directory, lines)) {
+        try (ZkAndBrokerProcesses servers =
+            ZkAndBrokerProcesses.castellan(directory, brokerConfig)) {
           acknowledged =
               untilKilled(client, RecreateTopicUntilKilled.class, servers, killAt, round);
         }

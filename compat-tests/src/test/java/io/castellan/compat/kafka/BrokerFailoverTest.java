@@ -78,17 +78,17 @@ class BrokerFailoverTest {
         alive.put(id, start(cluster, layout, id));
       }
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
-      try (VerifyingProducers records =
+      try (VerifyingProducers producers =
           new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
         for (int kill = 0; kill < KILLS; kill++) {
-          records.awaitMore(100);
+          producers.awaitMore(100);
           int victim = layout.firstVictim + random.nextInt(3 - layout.firstVictim);
           ServerProcess killed = alive.remove(victim);
           if (killed != null) {
             killed.kill();
           }
           if (random.nextBoolean() && !alive.isEmpty()) {
-            records.awaitMore(1 + random.nextInt(300));
+            producers.awaitMore(1 + random.nextInt(300));
           }
           for (int id = 0; id < 3; id++) {
             if (!alive.containsKey(id) && (id == victim || random.nextBoolean())) {
@@ -96,7 +96,7 @@ class BrokerFailoverTest {
             }
           }
         }
-        records.stopAndVerify();
+        producers.stopAndVerify();
       }
       cluster.awaitInSync("t", 3, PARTITIONS);
       alive.values().forEach(ServerProcess::stop);

@@ -33,7 +33,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
       Pattern.compile("(tests|i)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
   private static final int FIRST_STATIC_MEMBERSHIP_VERSION = 5;
 
-  private final List<RawKafkaConnection> sessions = new ArrayList<>();
+  private final List<RawKafkaConnection> connections = new ArrayList<>();
   private final Map<String, Uuid> topics = new HashMap<>();
   private final ResponsesByApiVersion table = new ResponsesByApiVersion();
 
@@ -52,13 +52,13 @@ final class ClassicGroupScenarios implements AutoCloseable {
   ClassicGroupScenarios(int port, boolean groupMaxSizeIsThree) throws IOException {
     this.groupMaxSizeIsThree = groupMaxSizeIsThree;
     for (int i = 0; i < 4; i++) {
-      sessions.add(new RawKafkaConnection(port));
+      connections.add(new RawKafkaConnection(port));
     }
-    topics.put("t", ConsumerGroupHeartbeatParityTest.createTopic(sessions.get(0), "t", 2));
+    topics.put("t", ConsumerGroupHeartbeatParityTest.createTopic(connections.get(0), "t", 2));
     Await.until(
         "a coordinator",
         TIMEOUT,
-        () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(sessions.get(0)));
+        () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(connections.get(0)));
   }
 
   /** Returns the formatted table of responses. */
@@ -68,8 +68,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (RawKafkaConnection session : sessions) {
-      session.close();
+    for (RawKafkaConnection connection : connections) {
+      connection.close();
     }
   }
 
@@ -99,12 +99,12 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   /** Returns a client for the group once its coordinator has finished loading. */
-  private RawClassicGroupClient newClient(int session, String group) {
+  private RawClassicGroupClient newClient(int connectionIndex, String group) {
     String name = group.isEmpty() ? "" : group + "-r" + round;
     RawClassicGroupClient client =
-        new RawClassicGroupClient(sessions.get(session), versions, topics, name);
+        new RawClassicGroupClient(connections.get(connectionIndex), versions, topics, name);
     RawClassicGroupClient probe =
-        new RawClassicGroupClient(sessions.get(session), api -> 7, topics, name);
+        new RawClassicGroupClient(connections.get(connectionIndex), api -> 7, topics, name);
     Await.until("the coordinator of " + name, TIMEOUT, () -> probe.fetch("t", 0).errorCode() == 0);
     return client;
   }
@@ -167,7 +167,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
     List<String> found = new ArrayList<>();
     response
         .topics()
-        .forEach(topic -> topic.partitions().forEach(one -> found.add(topic.name() + one)));
+        .forEach(
+            topic -> topic.partitions().forEach(partition -> found.add(topic.name() + partition)));
     for (OffsetFetch.Response.Group group : response.groups()) {
       group
           .topics()
@@ -175,7 +176,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
               topic ->
                   topic
                       .partitions()
-                      .forEach(one -> found.add(topic.name() + topic.topicId() + one)));
+                      .forEach(partition -> found.add(topic.name() + topic.topicId() + partition)));
       found.add(" error " + group.errorCode());
     }
     found.sort(Comparator.naturalOrder());
@@ -229,84 +230,90 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   private void oneMember() throws IOException {
-    RawClassicGroupClient one = joinGroup("single member,", newClient(0, "one"));
-    record("single member, before SyncGroup, heartbeat", one.heartbeat());
-    record("single member, before SyncGroup, commit", one.commit());
+    RawClassicGroupClient member = joinGroup("single member,", newClient(0, "one"));
+    record("single member, before SyncGroup, heartbeat", member.heartbeat());
+    record("single member, before SyncGroup, commit", member.commit());
     record(
         "single member, before SyncGroup, commit without a member id",
-        one.withMemberId("").withGeneration(-1).commit());
-    record("single member, before SyncGroup, joins again", one.join());
-    record("single member, before SyncGroup, describe", describeSorted(one));
-    invalidSyncs("single member, before SyncGroup", one);
-    record("single member, is in sync", one.sync("consumer", "range", Map.of(one.id(), 3, "z", 4)));
-    record("single member, repeats SyncGroup", one.sync());
-    record("single member, assigns again", one.sync("consumer", "range", Map.of(one.id(), 5)));
-    invalidSyncs("single member, after SyncGroup", one);
-    everyMemberIdAndGeneration("single member, after SyncGroup", one);
-    record("single member, describe", describeSorted(one));
-    record("single member, delete", one.delete());
-    incompatibleJoins(one);
-    JoinGroup.Response again = one.join();
-    record("single member, joins again", again);
-    one = one.withGeneration(again.generationId());
-    record("single member, in sync again", one.sync("consumer", "range", Map.of(one.id(), 6)));
-    one = one.withMetadataBytes(8);
-    again = one.join();
-    record("single member, joins with other metadata", again);
-    record("single member, joins with no session", one.join(1, "consumer", "range"));
-    record("single member, joins with another type", one.join(10_000, "connect", "range"));
-    record("single member, joins without a protocol", one.join(10_000, "consumer"));
-    record("single member, the generation before", one.sync());
-    one = one.withGeneration(again.generationId());
-    invalidLeaves(one);
-    record("single member, leaves", one.leave());
-    record("single member, leaves again", one.leave());
-    record("single member, heartbeat after that", one.heartbeat());
-    record("single member, join after that", one.join());
-    record("single member, sync after that", one.sync());
-    record("single member, commit after that", one.commit());
+        member.withMemberId("").withGeneration(-1).commit());
+    record("single member, before SyncGroup, joins again", member.join());
+    record("single member, before SyncGroup, describe", describeSorted(member));
+    invalidSyncs("single member, before SyncGroup", member);
+    record(
+        "single member, is in sync",
+        member.sync("consumer", "range", Map.of(member.id(), 3, "z", 4)));
+    record("single member, repeats SyncGroup", member.sync());
+    record(
+        "single member, assigns again", member.sync("consumer", "range", Map.of(member.id(), 5)));
+    invalidSyncs("single member, after SyncGroup", member);
+    everyMemberIdAndGeneration("single member, after SyncGroup", member);
+    record("single member, describe", describeSorted(member));
+    record("single member, delete", member.delete());
+    incompatibleJoins(member);
+    JoinGroup.Response rejoined = member.join();
+    record("single member, joins again", rejoined);
+    member = member.withGeneration(rejoined.generationId());
+    record(
+        "single member, in sync again", member.sync("consumer", "range", Map.of(member.id(), 6)));
+    member = member.withMetadataBytes(8);
+    rejoined = member.join();
+    record("single member, joins with other metadata", rejoined);
+    record("single member, joins with no session", member.join(1, "consumer", "range"));
+    record("single member, joins with another type", member.join(10_000, "connect", "range"));
+    record("single member, joins without a protocol", member.join(10_000, "consumer"));
+    record("single member, the generation before", member.sync());
+    member = member.withGeneration(rejoined.generationId());
+    invalidLeaves(member);
+    record("single member, leaves", member.leave());
+    record("single member, leaves again", member.leave());
+    record("single member, heartbeat after that", member.heartbeat());
+    record("single member, join after that", member.join());
+    record("single member, sync after that", member.sync());
+    record("single member, commit after that", member.commit());
     record(
         "single member, commit without a member id after that",
-        one.withMemberId("").withGeneration(-1).commit());
-    record("single member, describe after that", describeSorted(one));
-    record("single member, delete after that", one.delete());
-    record("single member, heartbeat when deleted", one.heartbeat());
-    record("single member, describe when deleted", describeSorted(one));
+        member.withMemberId("").withGeneration(-1).commit());
+    record("single member, describe after that", describeSorted(member));
+    record("single member, delete after that", member.delete());
+    record("single member, heartbeat when deleted", member.heartbeat());
+    record("single member, describe when deleted", describeSorted(member));
   }
 
-  private void invalidSyncs(String phase, RawClassicGroupClient one) throws IOException {
-    record(phase + ", sync of an unknown member", one.withMemberId("z").sync());
-    record(phase + ", sync without a member id", one.withMemberId("").sync());
-    record(phase + ", sync of a later generation", one.withGeneration(one.generation() + 1).sync());
-    record(phase + ", sync of no generation", one.withGeneration(-1).sync());
-    record(phase + ", sync of an unknown instance", one.withInstanceId("j").sync());
+  private void invalidSyncs(String phase, RawClassicGroupClient member) throws IOException {
+    record(phase + ", sync of an unknown member", member.withMemberId("z").sync());
+    record(phase + ", sync without a member id", member.withMemberId("").sync());
+    record(
+        phase + ", sync of a later generation",
+        member.withGeneration(member.generation() + 1).sync());
+    record(phase + ", sync of no generation", member.withGeneration(-1).sync());
+    record(phase + ", sync of an unknown instance", member.withInstanceId("j").sync());
     if (versions.applyAsInt(ApiKey.SYNC_GROUP) >= 5) {
-      record(phase + ", sync of another type", one.sync("connect", "range", Map.of()));
-      record(phase + ", sync of another protocol", one.sync("consumer", "best", Map.of()));
+      record(phase + ", sync of another type", member.sync("connect", "range", Map.of()));
+      record(phase + ", sync of another protocol", member.sync("consumer", "best", Map.of()));
     }
   }
 
   /** Sends heartbeats and commits with every combination of member id and generation. */
-  private void everyMemberIdAndGeneration(String phase, RawClassicGroupClient one)
+  private void everyMemberIdAndGeneration(String phase, RawClassicGroupClient member)
       throws IOException {
-    for (String id : List.of(one.id(), "z", "")) {
-      for (int generation = -1; generation <= one.generation() + 1; generation++) {
-        RawClassicGroupClient variant = one.withMemberId(id).withGeneration(generation);
+    for (String id : List.of(member.id(), "z", "")) {
+      for (int generation = -1; generation <= member.generation() + 1; generation++) {
+        RawClassicGroupClient variant = member.withMemberId(id).withGeneration(generation);
         String label =
-            phase + ", '" + (id.equals(one.id()) ? "its own id" : id) + "' at " + generation;
+            phase + ", '" + (id.equals(member.id()) ? "its own id" : id) + "' at " + generation;
         record(label + ", heartbeat", variant.heartbeat());
         record(label + ", commit", variant.commit());
       }
     }
-    record(phase + ", heartbeat of an unknown instance", one.withInstanceId("j").heartbeat());
-    record(phase + ", commit of an unknown instance", one.withInstanceId("j").commit());
+    record(phase + ", heartbeat of an unknown instance", member.withInstanceId("j").heartbeat());
+    record(phase + ", commit of an unknown instance", member.withInstanceId("j").commit());
   }
 
-  private void incompatibleJoins(RawClassicGroupClient one) throws IOException {
+  private void incompatibleJoins(RawClassicGroupClient member) throws IOException {
     RawClassicGroupClient other = newClient(1, "one");
     recordRejectedJoin("of another type", other, other.join(10_000, "connect", "range"));
     recordRejectedJoin("of another protocol", other, other.join(10_000, "consumer", "best"));
-    record("single member, heartbeat after newcomers", one.heartbeat());
+    record("single member, heartbeat after newcomers", member.heartbeat());
   }
 
   /**
@@ -323,18 +330,18 @@ final class ClassicGroupScenarios implements AutoCloseable {
     }
   }
 
-  private void invalidLeaves(RawClassicGroupClient one) throws IOException {
-    record("single member, an unknown member leaves", one.withMemberId("z").leave());
-    record("single member, leave without a member id", one.withMemberId("").leave());
+  private void invalidLeaves(RawClassicGroupClient member) throws IOException {
+    record("single member, an unknown member leaves", member.withMemberId("z").leave());
+    record("single member, leave without a member id", member.withMemberId("").leave());
     if (versions.applyAsInt(ApiKey.LEAVE_GROUP) >= 3) {
       record(
           "single member, an unknown instance leaves",
-          one.withMemberId("").withInstanceId("j").leave());
-      record("single member, it leaves as an instance", one.withInstanceId("j").leave());
-      record("single member, none leave", one.leave(new MemberIdentity[0]));
+          member.withMemberId("").withInstanceId("j").leave());
+      record("single member, it leaves as an instance", member.withInstanceId("j").leave());
+      record("single member, none leave", member.leave(new MemberIdentity[0]));
       record(
           "single member, unknown members leave",
-          one.leave(new MemberIdentity("z", null, "why"), new MemberIdentity("z", "j", null)));
+          member.leave(new MemberIdentity("z", null, "why"), new MemberIdentity("z", "j", null)));
     }
   }
 
@@ -418,36 +425,41 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   private void staticMembers() throws IOException {
-    RawClassicGroupClient one = joinGroup("static, it", newClient(0, "static").withInstanceId("i"));
-    record("static, it has all", one.sync("consumer", "range", Map.of(one.id(), 1)));
-    everyMemberIdAndGeneration("static", one);
-    JoinGroup.Response joined = one.withMemberId("").join();
+    RawClassicGroupClient original =
+        joinGroup("static, it", newClient(0, "static").withInstanceId("i"));
+    record("static, it has all", original.sync("consumer", "range", Map.of(original.id(), 1)));
+    everyMemberIdAndGeneration("static", original);
+    JoinGroup.Response joined = original.withMemberId("").join();
     record("static, it comes back", joined);
-    RawClassicGroupClient next =
-        one.withMemberId(joined.memberId()).withGeneration(joined.generationId());
-    record("static, it has its part", next.sync());
-    record("static, fenced member, heartbeat", one.heartbeat());
-    record("static, fenced member, heartbeat without a name", one.withInstanceId(null).heartbeat());
-    record("static, fenced member, sync", one.sync());
-    record("static, fenced member, commit", one.commit());
-    record("static, fenced member, join", one.join());
-    record("static, fenced member, leave", one.leave());
-    record("static, another name", next.withInstanceId("j").join());
-    record("static, describe", describeSorted(next));
-    joined = next.join();
+    RawClassicGroupClient replacement =
+        original.withMemberId(joined.memberId()).withGeneration(joined.generationId());
+    record("static, it has its part", replacement.sync());
+    record("static, fenced member, heartbeat", original.heartbeat());
+    record(
+        "static, fenced member, heartbeat without a name",
+        original.withInstanceId(null).heartbeat());
+    record("static, fenced member, sync", original.sync());
+    record("static, fenced member, commit", original.commit());
+    record("static, fenced member, join", original.join());
+    record("static, fenced member, leave", original.leave());
+    record("static, another name", replacement.withInstanceId("j").join());
+    record("static, describe", describeSorted(replacement));
+    joined = replacement.join();
     record("static, it joins again", joined);
-    next = next.withGeneration(joined.generationId());
-    record("static, it assigns again", next.sync("consumer", "range", Map.of(next.id(), 2)));
-    joined = next.withMemberId("").withMetadataBytes(5).join();
+    replacement = replacement.withGeneration(joined.generationId());
+    record(
+        "static, it assigns again",
+        replacement.sync("consumer", "range", Map.of(replacement.id(), 2)));
+    joined = replacement.withMemberId("").withMetadataBytes(5).join();
     record("static, it comes back with other metadata", joined);
-    next = next.withMemberId(joined.memberId()).withGeneration(joined.generationId());
+    replacement = replacement.withMemberId(joined.memberId()).withGeneration(joined.generationId());
     record(
         "static, it assigns after the rebalance",
-        next.sync("consumer", "range", Map.of(next.id(), 3)));
-    record("static, it leaves without its name", next.withInstanceId(null).leave());
-    record("static, it is removed by its name", next.withMemberId("").leave());
-    record("static, it is removed again", next.withMemberId("").leave());
-    record("static, describe when removed", describeSorted(next));
+        replacement.sync("consumer", "range", Map.of(replacement.id(), 3)));
+    record("static, it leaves without its name", replacement.withInstanceId(null).leave());
+    record("static, it is removed by its name", replacement.withMemberId("").leave());
+    record("static, it is removed again", replacement.withMemberId("").leave());
+    record("static, describe when removed", describeSorted(replacement));
   }
 
   // ---- normalizing unordered fields ----
@@ -476,7 +488,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
     group
         .members()
         .forEach(
-            one -> members.put(memberAliases.getOrDefault(one.memberId(), "~"), one.toString()));
+            member ->
+                members.put(memberAliases.getOrDefault(member.memberId(), "~"), member.toString()));
     return "error="
         + group.errorCode()
         + " "

@@ -70,11 +70,12 @@ class CompactionParityTest {
     Path apacheDir = copy(original, root.resolve("apache"));
     Path castellanDir = copy(original, root.resolve("castellan"));
     List<List<String>> expected = compactTwice(ZkAndBrokerProcesses::apache, apacheDir);
-    List<List<String>> found = compactTwice(ZkAndBrokerProcesses::castellan, castellanDir);
-    assertEquals(expected.get(0), found.get(0), "first pass, seed " + seed);
-    assertEquals(expected.get(1), found.get(1), "second pass, seed " + seed);
-    assertTrue(found.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
-    assertTrue(found.get(1).size() < found.get(0).size(), "tombstones were removed, seed " + seed);
+    List<List<String>> actual = compactTwice(ZkAndBrokerProcesses::castellan, castellanDir);
+    assertEquals(expected.get(0), actual.get(0), "first pass, seed " + seed);
+    assertEquals(expected.get(1), actual.get(1), "second pass, seed " + seed);
+    assertTrue(actual.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
+    assertTrue(
+        actual.get(1).size() < actual.get(0).size(), "tombstones were removed, seed " + seed);
   }
 
   /**
@@ -96,11 +97,11 @@ class CompactionParityTest {
     uncleaned.add("log.cleaner.enable=false");
     Path original = Files.createDirectory(root.resolve("original"));
     try (ZkAndBrokerProcesses apache = oldFormatBroker.apply(original, uncleaned);
-        ApacheCliToolRunner old =
+        ApacheCliToolRunner oldClient =
             ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
       for (int i = 0; i < 8; i++) {
         String codec = List.of("none", "gzip", "snappy", "lz4").get(i % 4);
-        write(old, apache, codec);
+        write(oldClient, apache, codec);
       }
     }
     List<String> before = dump(partition(original));

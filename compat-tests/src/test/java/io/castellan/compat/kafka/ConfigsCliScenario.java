@@ -16,12 +16,12 @@ import java.util.List;
  * supports that.
  */
 final class ConfigsCliScenario {
-  private final KafkaCliTranscriptRecorder session;
+  private final KafkaCliTranscriptRecorder recorder;
   private final String prefix;
 
-  private ConfigsCliScenario(KafkaCliTranscriptRecorder session) {
-    this.session = session;
-    this.prefix = "a" + session.release().version().replace('.', '-');
+  private ConfigsCliScenario(KafkaCliTranscriptRecorder recorder) {
+    this.recorder = recorder;
+    this.prefix = "a" + recorder.release().version().replace('.', '-');
   }
 
   /**
@@ -29,16 +29,16 @@ final class ConfigsCliScenario {
    *
    * @param providerDirectory a directory for the config provider's files
    */
-  static void run(KafkaCliTranscriptRecorder session, Path providerDirectory) {
-    ConfigsCliScenario script = new ConfigsCliScenario(session);
-    script.alterClientQuotas();
-    script.alterIpQuotas();
-    script.alterBrokerConfigs();
-    script.alterBrokerConfigsWithProvider(providerDirectory);
-    script.updateUnknownFeatures();
-    script.alterTopicConfigs();
-    if (!session.release().isAtLeast(3, 0)) {
-      script.alterQuotasThroughZooKeeper();
+  static void run(KafkaCliTranscriptRecorder recorder, Path providerDirectory) {
+    ConfigsCliScenario scenario = new ConfigsCliScenario(recorder);
+    scenario.alterClientQuotas();
+    scenario.alterIpQuotas();
+    scenario.alterBrokerConfigs();
+    scenario.alterBrokerConfigsWithProvider(providerDirectory);
+    scenario.updateUnknownFeatures();
+    scenario.alterTopicConfigs();
+    if (!recorder.release().isAtLeast(3, 0)) {
+      scenario.alterQuotasThroughZooKeeper();
     }
   }
 
@@ -65,7 +65,7 @@ final class ConfigsCliScenario {
   }
 
   private void alterIpQuotas() {
-    if (!session.release().isAtLeast(2, 8)) {
+    if (!recorder.release().isAtLeast(2, 8)) {
       return;
     }
     String address = "--entity-type ips --entity-name 10.1.2.3";
@@ -111,14 +111,14 @@ final class ConfigsCliScenario {
             + "log.retention.ms=${dir:"
             + providerDirectory
             + ":days}");
-    session.run(CONFIGS, entity + " --describe", "(?m)^ *log.retention.ms=.*$");
+    recorder.run(CONFIGS, entity + " --describe", "(?m)^ *log.retention.ms=.*$");
     String topic = prefix + "-kept";
-    session.run(TOPICS, "--create --topic " + topic + " --partitions 1");
-    session.run(
+    recorder.run(TOPICS, "--create --topic " + topic + " --partitions 1");
+    recorder.run(
         CONFIGS,
         "--entity-type topics --entity-name " + topic + " --describe --all",
         "(?m)^ *retention.ms=\\S+");
-    session.run(TOPICS, "--delete --topic " + topic);
+    recorder.run(TOPICS, "--delete --topic " + topic);
     configs(
         entity
             + " --alter --delete-config"
@@ -127,40 +127,40 @@ final class ConfigsCliScenario {
   }
 
   private void updateUnknownFeatures() {
-    if (session.release().isAtLeast(3, 3)) {
+    if (recorder.release().isAtLeast(3, 3)) {
       // Tools before 3.3 manage features only through ZooKeeper.
-      session.run(FEATURES, "upgrade --feature no.such.feature=1");
-      session.run(FEATURES, "downgrade --feature no.such.feature=1");
-      session.run(FEATURES, "disable --feature no.such.feature");
+      recorder.run(FEATURES, "upgrade --feature no.such.feature=1");
+      recorder.run(FEATURES, "downgrade --feature no.such.feature=1");
+      recorder.run(FEATURES, "disable --feature no.such.feature");
     }
   }
 
   private void alterTopicConfigs() {
     String topic = prefix + "-topic";
-    session.run(TOPICS, "--create --topic " + topic + " --partitions 1");
+    recorder.run(TOPICS, "--create --topic " + topic + " --partitions 1");
     String entity = "--entity-type topics --entity-name " + topic;
     configs(entity + " --alter --add-config cleanup.policy=compact,min.compaction.lag.ms=5");
-    session.runSorted(CONFIGS, entity + " --describe --all");
+    recorder.runSorted(CONFIGS, entity + " --describe --all");
     configs(entity + " --alter --add-config min.compaction.lag.ms=7,max.compaction.lag.ms=6");
     configs(entity + " --alter --add-config no.such.key=7");
     configs(entity + " --alter --delete-config no.such.key");
     configs(entity + " --alter --delete-config cleanup.policy,min.compaction.lag.ms");
     configs(entity + " --describe");
-    session.run(TOPICS, "--delete --topic " + topic);
+    recorder.run(TOPICS, "--delete --topic " + topic);
   }
 
   private void alterQuotasThroughZooKeeper() {
     String user = "--entity-type users --entity-name " + prefix + "-bob";
-    session.runOnZooKeeper(
+    recorder.runOnZooKeeper(
         CONFIGS, user + " --alter --add-config producer_byte_rate=1000,consumer_byte_rate=2000");
-    session.runOnZooKeeper(CONFIGS, user + " --describe");
+    recorder.runOnZooKeeper(CONFIGS, user + " --describe");
     configs(user + " --describe");
-    session.runOnZooKeeper(
+    recorder.runOnZooKeeper(
         CONFIGS, user + " --alter --delete-config producer_byte_rate,consumer_byte_rate");
     configs(user + " --describe");
   }
 
   private void configs(String options) {
-    session.run(CONFIGS, options);
+    recorder.run(CONFIGS, options);
   }
 }

@@ -51,24 +51,24 @@ class ConsumerGroupHeartbeatParityTest {
   }
 
   private static String runScenarios(ZkAndBrokerProcesses servers) throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
-      Uuid topic = createTopic(session, "t", 4);
-      Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(session));
-      ConsumerHeartbeatRecorder recorder = new ConsumerHeartbeatRecorder(session);
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      Uuid topic = createTopic(connection, "t", 4);
+      Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(connection));
+      ConsumerHeartbeatRecorder recorder = new ConsumerHeartbeatRecorder(connection);
       List.of("none", "f", "f2", "g", "s", "o").forEach(recorder::awaitCoordinator);
       invalidRequests(recorder, topic);
       twoMembers(recorder, topic);
       staticMembers(recorder);
-      offsets(recorder, session);
-      transactionalOffsets(recorder, session, topic);
+      offsets(recorder, connection);
+      transactionalOffsets(recorder, connection, topic);
       return recorder.transcript();
     }
   }
 
-  static Uuid createTopic(RawKafkaConnection session, String name, int partitionCount)
+  static Uuid createTopic(RawKafkaConnection connection, String name, int partitionCount)
       throws IOException {
     CreateTopics.Response created =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.CREATE_TOPICS,
             7,
             new CreateTopics.Request(
@@ -84,13 +84,14 @@ class ConsumerGroupHeartbeatParityTest {
     return created.topics().get(0).topicId();
   }
 
-  static boolean hasCoordinator(RawKafkaConnection session) throws IOException {
-    return hasCoordinator(session, 0);
+  static boolean hasCoordinator(RawKafkaConnection connection) throws IOException {
+    return hasCoordinator(connection, 0);
   }
 
-  private static boolean hasCoordinator(RawKafkaConnection session, int type) throws IOException {
+  private static boolean hasCoordinator(RawKafkaConnection connection, int type)
+      throws IOException {
     FindCoordinator.Response found =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.FIND_COORDINATOR,
             4,
             new FindCoordinator.Request("", (byte) type, List.of("g")),
@@ -171,7 +172,7 @@ class ConsumerGroupHeartbeatParityTest {
     recorder.heartbeat("an unknown instance", Member.of("s", "a", 2).withInstanceId("j"));
   }
 
-  private static void offsets(ConsumerHeartbeatRecorder recorder, RawKafkaConnection session)
+  private static void offsets(ConsumerHeartbeatRecorder recorder, RawKafkaConnection connection)
       throws IOException {
     recorder.heartbeat("a member that commits", Member.of("o", "a", 0).subscribedTo(List.of("t")));
     for (int version : List.of(8, 9)) {
@@ -179,14 +180,14 @@ class ConsumerGroupHeartbeatParityTest {
         for (int epoch : List.of(-1, 0, 1, 2, 3)) {
           recorder.recordOther(
               "commit v" + version + " by '" + memberId + "' at " + epoch,
-              commit(session, version, memberId, epoch));
+              commit(connection, version, memberId, epoch));
         }
       }
     }
-    recorder.recordOther("fetch without a member id", fetch(session, null, -1));
-    recorder.recordOther("fetch by the member", fetch(session, "a", 2));
-    recorder.recordOther("fetch at a later epoch", fetch(session, "a", 3));
-    recorder.recordOther("fetch by an unknown member", fetch(session, "z", 2));
+    recorder.recordOther("fetch without a member id", fetch(connection, null, -1));
+    recorder.recordOther("fetch by the member", fetch(connection, "a", 2));
+    recorder.recordOther("fetch at a later epoch", fetch(connection, "a", 3));
+    recorder.recordOther("fetch by an unknown member", fetch(connection, "z", 2));
   }
 
   /**
@@ -194,16 +195,16 @@ class ConsumerGroupHeartbeatParityTest {
    * TxnOffsetCommit v6 is the first version with member epoch errors.
    */
   private static void transactionalOffsets(
-      ConsumerHeartbeatRecorder recorder, RawKafkaConnection session, Uuid topic)
+      ConsumerHeartbeatRecorder recorder, RawKafkaConnection connection, Uuid topic)
       throws IOException {
-    Await.until("the transaction coordinator", TIMEOUT, () -> hasCoordinator(session, 1));
+    Await.until("the transaction coordinator", TIMEOUT, () -> hasCoordinator(connection, 1));
     InitProducerId.Response[] producer = new InitProducerId.Response[1];
     Await.until(
         "a producer id",
         TIMEOUT,
         () -> {
           producer[0] =
-              session.sendAndReceive(
+              connection.sendAndReceive(
                   ApiKey.INIT_PRODUCER_ID,
                   2,
                   new InitProducerId.Request("x", 60_000, -1, (short) -1),
@@ -217,7 +218,7 @@ class ConsumerGroupHeartbeatParityTest {
         TIMEOUT,
         () -> {
           AddOffsetsToTxn.Response added =
-              session.sendAndReceive(
+              connection.sendAndReceive(
                   ApiKey.ADD_OFFSETS_TO_TXN,
                   3,
                   new AddOffsetsToTxn.Request("x", id, producerEpoch, "o"),
@@ -240,15 +241,16 @@ class ConsumerGroupHeartbeatParityTest {
                         "t", topic, List.of(new TxnOffsetCommit.Request.Partition(0, 5, -1, "")))));
         recorder.recordOther(
             "commit v" + version + " in a transaction at " + epoch,
-            commit(session, version, commit));
+            commit(connection, version, commit));
       }
     }
   }
 
   private static ErrorCode commit(
-      RawKafkaConnection session, int version, TxnOffsetCommit.Request request) throws IOException {
+      RawKafkaConnection connection, int version, TxnOffsetCommit.Request request)
+      throws IOException {
     TxnOffsetCommit.Response response =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.TXN_OFFSET_COMMIT, version, request, TxnOffsetCommit.Response.class);
     if (response == null) {
       throw new IOException("connection closed");
@@ -257,9 +259,9 @@ class ConsumerGroupHeartbeatParityTest {
   }
 
   private static ErrorCode commit(
-      RawKafkaConnection session, int version, String memberId, int epoch) throws IOException {
+      RawKafkaConnection connection, int version, String memberId, int epoch) throws IOException {
     OffsetCommit.Response response =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.OFFSET_COMMIT,
             version,
             new OffsetCommit.Request(
@@ -280,10 +282,10 @@ class ConsumerGroupHeartbeatParityTest {
     return ErrorCode.forCode(response.topics().get(0).partitions().get(0).errorCode());
   }
 
-  private static String fetch(RawKafkaConnection session, @Nullable String memberId, int epoch)
+  private static String fetch(RawKafkaConnection connection, @Nullable String memberId, int epoch)
       throws IOException {
     OffsetFetch.Response response =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.OFFSET_FETCH,
             9,
             new OffsetFetch.Request(

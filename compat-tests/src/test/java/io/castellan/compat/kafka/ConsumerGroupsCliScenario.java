@@ -21,16 +21,16 @@ final class ConsumerGroupsCliScenario {
   private static final int PARTITIONS = 3;
   private static final int RECORDS = 30;
 
-  private final KafkaCliTranscriptRecorder session;
+  private final KafkaCliTranscriptRecorder recorder;
   private final Path directory;
   private final String prefix;
   private final String topic;
   private final String group;
 
-  private ConsumerGroupsCliScenario(KafkaCliTranscriptRecorder session, Path directory) {
-    this.session = session;
+  private ConsumerGroupsCliScenario(KafkaCliTranscriptRecorder recorder, Path directory) {
+    this.recorder = recorder;
     this.directory = directory;
-    this.prefix = "g" + session.release().version().replace('.', '-');
+    this.prefix = "g" + recorder.release().version().replace('.', '-');
     this.topic = prefix + "-read";
     this.group = prefix + "-readers";
   }
@@ -41,31 +41,31 @@ final class ConsumerGroupsCliScenario {
    * @param directory an empty directory for temporary files
    * @param consumerConfigs the config of the groups' consumers
    */
-  static void run(KafkaCliTranscriptRecorder session, Path directory, String... consumerConfigs) {
-    ConsumerGroupsCliScenario script = new ConsumerGroupsCliScenario(session, directory);
-    script.write();
-    script.describeActiveGroup(consumerConfigs);
-    script.resetOffsets();
-    script.deleteOffsets();
-    script.deleteGroups();
+  static void run(KafkaCliTranscriptRecorder recorder, Path directory, String... consumerConfigs) {
+    ConsumerGroupsCliScenario scenario = new ConsumerGroupsCliScenario(recorder, directory);
+    scenario.write();
+    scenario.describeActiveGroup(consumerConfigs);
+    scenario.resetOffsets();
+    scenario.deleteOffsets();
+    scenario.deleteGroups();
   }
 
   private void write() {
-    session.run(TOPICS, "--create --topic " + topic + " --partitions " + PARTITIONS);
-    session.produce(
+    recorder.run(TOPICS, "--create --topic " + topic + " --partitions " + PARTITIONS);
+    recorder.produce(
         IntStream.range(0, RECORDS).mapToObj(i -> i + ":value " + i).toList(),
-        session.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list",
+        recorder.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list",
         "--topic " + topic + " --property parse.key=true --property key.separator=:");
   }
 
   private void describeActiveGroup(String... consumerConfigs) {
     try (ConsumerProcessLauncher consumers =
-        new ConsumerProcessLauncher(session.bootstrap(), topic, group, directory)) {
+        new ConsumerProcessLauncher(recorder.bootstrap(), topic, group, directory)) {
       ConsumerHistoryReader journals = new ConsumerHistoryReader(directory);
       // Either member may get two of the three partitions, so both use the same client id to keep
       // the tool's output deterministic.
       consumers.join(
-          session.release(),
+          recorder.release(),
           "two",
           2,
           Stream.concat(Stream.of("client.id=reader"), Stream.of(consumerConfigs))
@@ -102,7 +102,7 @@ final class ConsumerGroupsCliScenario {
     groups(reset + " --to-datetime 2001-01-01T00:00:00.000 --execute");
     groups(reset + " --by-duration PT0S --execute");
     groups(reset + " --to-current --execute");
-    if (!session.release().isAtLeast(3, 0)) {
+    if (!recorder.release().isAtLeast(3, 0)) {
       // Tools from 3.0 on would retry the missing partition for a minute.
       groups(reset + ":7 --to-latest --execute");
     }
@@ -127,7 +127,7 @@ final class ConsumerGroupsCliScenario {
   }
 
   private void deleteGroups() {
-    session.runSorted(
+    recorder.runSorted(
         CONSOLE_CONSUMER,
         "--topic "
             + topic
@@ -142,11 +142,11 @@ final class ConsumerGroupsCliScenario {
     groups("--delete --group " + group);
     groups("--delete --all-groups");
     groups("--list");
-    session.run(TOPICS, "--delete --topic " + topic);
+    recorder.run(TOPICS, "--delete --topic " + topic);
   }
 
   /** Runs kafka-consumer-groups and sorts its output, whose row order is arbitrary. */
   private void groups(String options) {
-    session.runSorted(CONSUMER_GROUPS, options);
+    recorder.runSorted(CONSUMER_GROUPS, options);
   }
 }

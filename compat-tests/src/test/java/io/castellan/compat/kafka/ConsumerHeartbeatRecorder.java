@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerHeartbeatRecorder {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  private final RawKafkaConnection session;
+  private final RawKafkaConnection connection;
   private final StringBuilder transcript = new StringBuilder();
 
-  ConsumerHeartbeatRecorder(RawKafkaConnection session) {
-    this.session = session;
+  ConsumerHeartbeatRecorder(RawKafkaConnection connection) {
+    this.connection = connection;
   }
 
   /** The fields of a heartbeat. A null or -1 field means unchanged. */
@@ -120,7 +120,7 @@ final class ConsumerHeartbeatRecorder {
   private ConsumerGroupHeartbeat.Response send(Member member) {
     try {
       ConsumerGroupHeartbeat.Response response =
-          session.sendAndReceive(
+          connection.sendAndReceive(
               ApiKey.CONSUMER_GROUP_HEARTBEAT,
               1,
               new ConsumerGroupHeartbeat.Request(

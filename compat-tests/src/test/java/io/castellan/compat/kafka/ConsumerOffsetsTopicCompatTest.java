@@ -81,36 +81,37 @@ class ConsumerOffsetsTopicCompatTest {
           "--alter --entity-type groups --entity-name shared --add-config"
               + " share.auto.offset.reset=earliest");
       testClient.write(bootstrap, TOPIC, RECORDS);
-      List<String> shared =
+      List<String> shareGroupValues =
           new ArrayList<>(consumeWithShareGroup(kafka4Client, bootstrap, SHARE_GROUP_RECORDS));
-      try (ConsumerGroupUnderTest classic =
+      try (ConsumerGroupUnderTest classicGroup =
               new ConsumerGroupUnderTest(directory, bootstrap, "classic");
-          ConsumerGroupUnderTest assigned =
+          ConsumerGroupUnderTest consumerProtocolGroup =
               new ConsumerGroupUnderTest(directory, bootstrap, "assigned")) {
-        classic.join("all-along", "session.timeout.ms=6000");
-        assigned.join("first", "group.protocol=consumer");
-        awaitRead(RECORDS, classic, assigned);
+        classicGroup.join("all-along", "session.timeout.ms=6000");
+        consumerProtocolGroup.join("first", "group.protocol=consumer");
+        awaitRead(RECORDS, classicGroup, consumerProtocolGroup);
         broker.kill();
 
-        assigned.killAll(); // the Apache broker does not serve KIP-848 members
+        consumerProtocolGroup.killAll(); // the Apache broker does not serve KIP-848 members
         broker = cluster.startApache(0, release);
-        assigned.join("second", "session.timeout.ms=6000");
+        consumerProtocolGroup.join("second", "session.timeout.ms=6000");
         testClient.write(bootstrap, TOPIC, RECORDS);
-        awaitRead(2 * RECORDS, classic, assigned);
+        awaitRead(2 * RECORDS, classicGroup, consumerProtocolGroup);
         broker.kill();
 
         broker = cluster.startCastellan(0);
         testClient.write(bootstrap, TOPIC, RECORDS);
-        awaitRead(3 * RECORDS, classic, assigned);
-        assigned.join("third", "group.protocol=consumer");
-        assigned.leave("second");
+        awaitRead(3 * RECORDS, classicGroup, consumerProtocolGroup);
+        consumerProtocolGroup.join("third", "group.protocol=consumer");
+        consumerProtocolGroup.leave("second");
         testClient.write(bootstrap, TOPIC, RECORDS);
-        awaitRead(4 * RECORDS, classic, assigned);
+        awaitRead(4 * RECORDS, classicGroup, consumerProtocolGroup);
       }
-      shared.addAll(
+      shareGroupValues.addAll(
           consumeWithShareGroup(kafka4Client, bootstrap, 4 * RECORDS - SHARE_GROUP_RECORDS));
       Map<String, Long> deliveryCounts =
-          shared.stream().collect(Collectors.groupingBy(value -> value, Collectors.counting()));
+          shareGroupValues.stream()
+              .collect(Collectors.groupingBy(value -> value, Collectors.counting()));
       assertEquals(RECORDS, deliveryCounts.size());
       assertEquals(
           Set.of(4L), Set.copyOf(deliveryCounts.values()), "how often each value was read");
@@ -134,7 +135,7 @@ class ConsumerOffsetsTopicCompatTest {
     private final ConsumerHistoryReader journals;
     private ConsumerProcessLauncher consumers;
     private Map<Integer, Long> committed = new TreeMap<>();
-    private Map<Path, Integer> before;
+    private Map<Path, Integer> journalLengths;
 
     ConsumerGroupUnderTest(Path directory, String bootstrap, String group) throws IOException {
       this.bootstrap = bootstrap;
@@ -142,7 +143,7 @@ class ConsumerOffsetsTopicCompatTest {
       this.directory = Files.createDirectory(directory.resolve(group));
       this.journals = new ConsumerHistoryReader(this.directory);
       this.consumers = new ConsumerProcessLauncher(bootstrap, TOPIC, group, this.directory);
-      this.before = journals.lengths();
+      this.journalLengths = journals.lengths();
     }
 
     /** Starts two more members in one process. */
@@ -174,7 +175,7 @@ class ConsumerOffsetsTopicCompatTest {
             }
             return journals.readCount() == count && journals.isCommitted(count);
           });
-      List<long[]> starts = journals.starts(before);
+      List<long[]> starts = journals.starts(journalLengths);
       for (long[] start : starts) {
         long committedOffset = committed.getOrDefault((int) start[0], 0L);
         assertTrue(
@@ -189,7 +190,7 @@ class ConsumerOffsetsTopicCompatTest {
                     + committedOffset);
       }
       committed = journals.committed();
-      before = journals.lengths();
+      journalLengths = journals.lengths();
     }
 
     @Override

@@ -193,15 +193,15 @@ class ControlPlaneListenerCompatTest {
       MixedApacheCastellanKafkaCluster cluster, Runnable startFollower) {
     cluster.run(1, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:0:2");
     cluster.awaitInSync("t", 3, PARTITIONS);
-    try (VerifyingProducers records =
+    try (VerifyingProducers producers =
         new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
-      records.awaitMore(100);
+      producers.awaitMore(100);
       cluster.broker(2).stop();
       cluster.awaitInSync("t", 2, PARTITIONS);
-      records.awaitMore(100);
+      producers.awaitMore(100);
       startFollower.run();
       cluster.awaitInSync("t", 3, PARTITIONS); // the leader sends AlterPartition
-      records.stopAndVerify();
+      producers.stopAndVerify();
     }
     cluster.run(2, ApacheCliTool.TOPICS, "--delete --topic t");
     Await.until(
@@ -216,16 +216,19 @@ class ControlPlaneListenerCompatTest {
    * Returns the listener config. The inter-broker and control plane listeners are advertised
    * through proxies that record requests.
    */
-  private static String[] listeners(ListenerSetup setup, int clients, ReceivedRequests received) {
-    int brokers = PortAllocator.free();
-    int control = PortAllocator.free();
-    String listeners = "CLIENTS://127.0.0.1:" + clients + ",BROKERS://127.0.0.1:" + brokers;
+  private static String[] listeners(
+      ListenerSetup setup, int clientPort, ReceivedRequests received) {
+    int interBrokerPort = PortAllocator.free();
+    int controlPort = PortAllocator.free();
+    String listeners =
+        "CLIENTS://127.0.0.1:" + clientPort + ",BROKERS://127.0.0.1:" + interBrokerPort;
     String advertised =
         listeners.replace(
-            String.valueOf(brokers), String.valueOf(received.data.proxyTo(brokers).port()));
+            String.valueOf(interBrokerPort),
+            String.valueOf(received.data.proxyTo(interBrokerPort).port()));
     if (setup != ListenerSetup.NONE) {
-      listeners += ",CONTROL://127.0.0.1:" + control;
-      advertised += ",CONTROL://127.0.0.1:" + received.control.proxyTo(control).port();
+      listeners += ",CONTROL://127.0.0.1:" + controlPort;
+      advertised += ",CONTROL://127.0.0.1:" + received.control.proxyTo(controlPort).port();
     }
     List<String> lines =
         new ArrayList<>(List.of("listeners=" + listeners, "advertised.listeners=" + advertised));

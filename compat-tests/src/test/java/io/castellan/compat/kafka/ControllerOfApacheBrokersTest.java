@@ -59,16 +59,16 @@ class ControllerOfApacheBrokersTest {
   @MethodSource("protocols")
   void managesApacheBrokersThroughTopicLifecycle(String protocol, @TempDir Path directory)
       throws IOException {
-    List<String> lines = new ArrayList<>(BROKER_CONFIG);
+    List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);
     if (!protocol.equals("3.4")) { // Castellan detects protocol 3.4 without this setting
-      lines.add("inter.broker.protocol.version=" + protocol);
+      brokerConfig.add("inter.broker.protocol.version=" + protocol);
     }
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
         MixedApacheCastellanKafkaCluster cluster =
             new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, lines, ApacheRelease.KAFKA_3_4_1)) {
+                directory, "127.0.0.1:" + port, brokerConfig, ApacheRelease.KAFKA_3_4_1)) {
       ServerProcess castellan = cluster.startCastellan(0);
       ServerProcess broker1 = cluster.startApache(1, ApacheRelease.KAFKA_3_4_1);
       ServerProcess broker2 = cluster.startApache(2, ApacheRelease.KAFKA_3_4_1);
@@ -139,9 +139,9 @@ class ControllerOfApacheBrokersTest {
   private static short produce(int port, String topic) throws IOException {
     ByteBuf records = Unpooled.buffer();
     new RecordBatchBuilder(records).append(1, null, new byte[10]).finish();
-    try (RawKafkaConnection session = new RawKafkaConnection(port)) {
+    try (RawKafkaConnection connection = new RawKafkaConnection(port)) {
       Produce.Response response =
-          session.sendAndReceive(
+          connection.sendAndReceive(
               ApiKey.PRODUCE,
               7,
               SinglePartitionProduceRequestBuilder.of(1, topic, 0, records).request(),

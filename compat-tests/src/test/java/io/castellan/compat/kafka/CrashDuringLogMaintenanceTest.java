@@ -59,16 +59,16 @@ class CrashDuringLogMaintenanceTest {
     ServerProcess server = start(aggressiveCleanerConfig);
     try {
       createTopic(Map.of("cleanup.policy", "compact", "segment.bytes", "50000"));
-      try (VerifyingProducers records = new VerifyingProducers(bootstrap, TOPIC, 1, 1_000)) {
+      try (VerifyingProducers producers = new VerifyingProducers(bootstrap, TOPIC, 1, 1_000)) {
         for (int round = 0; round < ROUNDS; round++) {
           for (String suffix : List.of(".cleaned", ".swap")) {
-            records.awaitMore(1);
+            producers.awaitMore(1);
             killWhenFileAppears(suffix, log, names(log), server);
             server = start(aggressiveCleanerConfig);
           }
         }
-        records.awaitMore(1_000);
-        records.stopAndVerify();
+        producers.awaitMore(1_000);
+        producers.stopAndVerify();
       }
     } finally {
       server.close();
@@ -87,8 +87,8 @@ class CrashDuringLogMaintenanceTest {
     ServerProcess server = start(dirs);
     try {
       createTopic(Map.of("segment.bytes", "1000000"));
-      try (VerifyingProducers records = new VerifyingProducers(bootstrap, TOPIC, 1)) {
-        records.awaitMore(5_000);
+      try (VerifyingProducers producers = new VerifyingProducers(bootstrap, TOPIC, 1)) {
+        producers.awaitMore(5_000);
         for (int round = 0; round < 2 * ROUNDS; round++) {
           Path from = Files.exists(a.resolve(TOPIC + "-0")) ? a : b;
           Path to = from.equals(a) ? b : a;
@@ -103,9 +103,9 @@ class CrashDuringLogMaintenanceTest {
           }
           server = start(dirs);
           awaitOneLog(a, b);
-          records.awaitMore(1);
+          producers.awaitMore(1);
         }
-        records.stopAndVerify();
+        producers.stopAndVerify();
       }
     } finally {
       server.close();

@@ -15,17 +15,17 @@ final class DescribeConfigsScenarios {
   private static final byte BROKER = 4;
   private static final String TOPIC_NAME = "with-settings";
 
-  private final RawKafkaConnection session;
+  private final RawKafkaConnection connection;
   private final String brokerId;
   private final ResponsesByApiVersion table = new ResponsesByApiVersion();
 
-  DescribeConfigsScenarios(RawKafkaConnection session) throws IOException {
-    this.session = session;
+  DescribeConfigsScenarios(RawKafkaConnection connection) throws IOException {
+    this.connection = connection;
     RawProtocolTopicCreator.create(
-        session, Map.of(TOPIC_NAME, Map.of("cleanup.policy", "compact")), 1);
+        connection, Map.of(TOPIC_NAME, Map.of("cleanup.policy", "compact")), 1);
     this.brokerId =
         String.valueOf(
-            session
+            connection
                 .sendAndReceive(
                     ApiKey.METADATA,
                     1,
@@ -70,7 +70,7 @@ final class DescribeConfigsScenarios {
    */
   private DescribeConfigs.Response.Result describeConfigs(
       int version, byte type, String name, @Nullable List<String> keys) throws IOException {
-    return session
+    return connection
         .sendAndReceive(
             ApiKey.DESCRIBE_CONFIGS,
             version,
@@ -83,7 +83,7 @@ final class DescribeConfigsScenarios {
         .get(0);
   }
 
-  String description() {
+  String transcript() {
     return table.toString();
   }
 }

@@ -96,54 +96,56 @@ class DynamicListenersParityTest {
     int addedPort = PortAllocator.free();
     String connect = "127.0.0.1:" + zooKeeperPort + "/" + name;
     String originalListener = "PLAINTEXT://127.0.0.1:" + port;
-    String both = originalListener + ",OUT://127.0.0.1:" + addedPort;
-    KafkaCliTranscriptRecorder session =
+    String bothListeners = originalListener + ",OUT://127.0.0.1:" + addedPort;
+    KafkaCliTranscriptRecorder recorder =
         new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + port, connect);
-    KafkaCliTranscriptRecorder external =
+    KafkaCliTranscriptRecorder externalRecorder =
         new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + addedPort, connect);
     try (ServerProcess broker = starter.start(directory, port, connect)) {
-      session.run(ApacheCliTool.TOPICS, "--create --topic t --partitions 1");
-      try (VerifyingProducers records = new VerifyingProducers("127.0.0.1:" + port, "t", 1)) {
-        records.awaitMore(100);
-        addConfig(session, "listeners=[" + both + "],advertised.listeners=[" + both + "]");
-        external.await(ApacheCliTool.TOPICS, "--describe --topic t", "Leader: 0");
-        tryInvalidChanges(session, both);
-        describe(session);
-        records.awaitMore(100);
+      recorder.run(ApacheCliTool.TOPICS, "--create --topic t --partitions 1");
+      try (VerifyingProducers producers = new VerifyingProducers("127.0.0.1:" + port, "t", 1)) {
+        producers.awaitMore(100);
+        addConfig(
+            recorder,
+            "listeners=[" + bothListeners + "],advertised.listeners=[" + bothListeners + "]");
+        externalRecorder.await(ApacheCliTool.TOPICS, "--describe --topic t", "Leader: 0");
+        tryInvalidChanges(recorder, bothListeners);
+        describe(recorder);
+        producers.awaitMore(100);
         broker.stop();
         try (ServerProcess restarted = starter.start(directory, port, connect)) {
-          external.await(ApacheCliTool.TOPICS, "--describe --topic t", "Leader: 0");
-          describe(external);
-          session.run(
+          externalRecorder.await(ApacheCliTool.TOPICS, "--describe --topic t", "Leader: 0");
+          describe(externalRecorder);
+          recorder.run(
               ApacheCliTool.CONFIGS,
               BROKER + " --alter --delete-config listeners,advertised.listeners");
           Await.until("the listener to close", TIMEOUT, () -> !isOpen(addedPort));
-          records.awaitMore(100);
-          records.stopAndVerify();
+          producers.awaitMore(100);
+          producers.stopAndVerify();
         }
       }
     }
     // The wording of validation errors differs, so it is not compared.
-    return (session.transcript() + external.transcript())
+    return (recorder.transcript() + externalRecorder.transcript())
         .replaceAll("(InvalidRequestException: ).*", "$1...");
   }
 
-  private static void tryInvalidChanges(KafkaCliTranscriptRecorder session, String both) {
-    String external = both.substring(both.indexOf(',') + 1);
-    addConfig(session, "listeners=" + external);
-    addConfig(session, "listeners=[" + both + ",NEW://127.0.0.1:1]");
-    addConfig(session, "advertised.listeners=[" + both + ",NEW://127.0.0.1:1]");
-    addConfig(session, "listener.security.protocol.map=[PLAINTEXT:SASL_PLAINTEXT,OUT:PLAINTEXT]");
+  private static void tryInvalidChanges(KafkaCliTranscriptRecorder recorder, String bothListeners) {
+    String addedListener = bothListeners.substring(bothListeners.indexOf(',') + 1);
+    addConfig(recorder, "listeners=" + addedListener);
+    addConfig(recorder, "listeners=[" + bothListeners + ",NEW://127.0.0.1:1]");
+    addConfig(recorder, "advertised.listeners=[" + bothListeners + ",NEW://127.0.0.1:1]");
+    addConfig(recorder, "listener.security.protocol.map=[PLAINTEXT:SASL_PLAINTEXT,OUT:PLAINTEXT]");
     // Unlike the changes above, this one is accepted and takes effect on restart.
-    addConfig(session, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
+    addConfig(recorder, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
   }
 
-  private static void addConfig(KafkaCliTranscriptRecorder session, String added) {
-    session.run(ApacheCliTool.CONFIGS, BROKER + " --alter --add-config " + added);
+  private static void addConfig(KafkaCliTranscriptRecorder recorder, String added) {
+    recorder.run(ApacheCliTool.CONFIGS, BROKER + " --alter --add-config " + added);
   }
 
-  private static void describe(KafkaCliTranscriptRecorder session) {
-    session.run(ApacheCliTool.CONFIGS, BROKER + " --describe");
+  private static void describe(KafkaCliTranscriptRecorder recorder) {
+    recorder.run(ApacheCliTool.CONFIGS, BROKER + " --describe");
   }
 
   private static boolean isOpen(int port) {

@@ -37,7 +37,7 @@ class EncryptedConfigCompatTest {
   private final int plainPort = PortAllocator.free();
   private final int tlsPort = PortAllocator.free();
   private final Path files = WORKSPACE.directory("files");
-  private final Path broker = WORKSPACE.directory("broker");
+  private final Path brokerDirectory = WORKSPACE.directory("broker");
   private final SelfSignedKeyStore first = SelfSignedKeyStore.generate(files, "first");
   private final SelfSignedKeyStore second = SelfSignedKeyStore.generate(files, "second");
 
@@ -67,7 +67,7 @@ class EncryptedConfigCompatTest {
 
       try (ServerProcess castellan =
           CastellanProcessLauncher.kafka(
-              broker, plainPort, connect, lines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
+              brokerDirectory, plainPort, connect, lines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         awaitCertificate(first, "Castellan to use the password written by Apache's tool");
         alter(
             tools,
@@ -77,7 +77,12 @@ class EncryptedConfigCompatTest {
       }
       try (ServerProcess apache =
           ApacheServerLauncher.kafka(
-              RELEASE, broker, plainPort, connect, lines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
+              RELEASE,
+              brokerDirectory,
+              plainPort,
+              connect,
+              lines,
+              JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         awaitCertificate(second, "Apache Kafka to use the password written by Castellan");
       }
     }

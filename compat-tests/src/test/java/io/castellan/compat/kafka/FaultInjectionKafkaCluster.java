@@ -119,14 +119,14 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
   /** Starts a broker unless it is already running. */
   void start(int id) {
     if (!running.containsKey(id)) {
-      String clients = "CLIENTS://127.0.0.1:" + cluster.port(id) + ",BROKERS://127.0.0.1:";
+      String listenersPrefix = "CLIENTS://127.0.0.1:" + cluster.port(id) + ",BROKERS://127.0.0.1:";
       running.put(
           id,
           cluster.startCastellan(
               id,
               "zookeeper.connect=127.0.0.1:" + zooKeeperProxies.get(id).port(),
-              "listeners=" + clients + ports.get(id),
-              "advertised.listeners=" + clients + interBrokerProxies.get(id).port()));
+              "listeners=" + listenersPrefix + ports.get(id),
+              "advertised.listeners=" + listenersPrefix + interBrokerProxies.get(id).port()));
     }
   }
 

@@ -25,11 +25,11 @@ import java.util.concurrent.CompletableFuture;
  * metrics.
  */
 final class Kafka4CliScenario {
-  private final KafkaCliTranscriptRecorder session;
+  private final KafkaCliTranscriptRecorder recorder;
   private final Path directory;
 
-  private Kafka4CliScenario(KafkaCliTranscriptRecorder session, Path directory) {
-    this.session = session;
+  private Kafka4CliScenario(KafkaCliTranscriptRecorder recorder, Path directory) {
+    this.recorder = recorder;
     this.directory = directory;
   }
 
@@ -38,115 +38,115 @@ final class Kafka4CliScenario {
    *
    * @param directory an empty directory for temporary files
    */
-  static void run(KafkaCliTranscriptRecorder session, Path directory) {
-    Kafka4CliScenario script = new Kafka4CliScenario(session, directory);
-    manageClientMetrics(session);
-    script.alterGroupConfigs();
-    script.manageShareGroups();
-    script.manageStreamsGroups();
-    script.listGroups();
-    script.updateFeatures();
+  static void run(KafkaCliTranscriptRecorder recorder, Path directory) {
+    Kafka4CliScenario scenario = new Kafka4CliScenario(recorder, directory);
+    manageClientMetrics(recorder);
+    scenario.alterGroupConfigs();
+    scenario.manageShareGroups();
+    scenario.manageStreamsGroups();
+    scenario.listGroups();
+    scenario.updateFeatures();
   }
 
   /**
    * Runs kafka-client-metrics, which exists since 3.7 but which Apache brokers do not support in
    * ZooKeeper mode.
    */
-  static void manageClientMetrics(KafkaCliTranscriptRecorder session) {
-    session.run(CLIENT_METRICS, "--list");
-    session.run(
+  static void manageClientMetrics(KafkaCliTranscriptRecorder recorder) {
+    recorder.run(CLIENT_METRICS, "--list");
+    recorder.run(
         CLIENT_METRICS,
         "--alter --name m --interval 30000 --metrics org.apache.kafka.producer."
             + " --match client_id=app-.*,client_software_name=apache-kafka-java");
-    session.run(CLIENT_METRICS, "--describe --name m");
-    session.run(CLIENT_METRICS, "--alter --name m --interval 50");
-    session.run(CLIENT_METRICS, "--alter --name m --match client_name=app");
-    session.run(CLIENT_METRICS, "--alter --name m --match client_id=([");
-    session.run(CLIENT_METRICS, "--alter --name m --interval= --metrics=");
-    session.run(CLIENT_METRICS, "--describe");
-    session.run(CLIENT_METRICS, "--describe --name nobody");
+    recorder.run(CLIENT_METRICS, "--describe --name m");
+    recorder.run(CLIENT_METRICS, "--alter --name m --interval 50");
+    recorder.run(CLIENT_METRICS, "--alter --name m --match client_name=app");
+    recorder.run(CLIENT_METRICS, "--alter --name m --match client_id=([");
+    recorder.run(CLIENT_METRICS, "--alter --name m --interval= --metrics=");
+    recorder.run(CLIENT_METRICS, "--describe");
+    recorder.run(CLIENT_METRICS, "--describe --name nobody");
     String entity = "--entity-type client-metrics --entity-name m";
-    session.run(CONFIGS, entity + " --describe");
-    session.run(CONFIGS, entity + " --alter --add-config interval.ms=60000");
-    session.run(CONFIGS, entity + " --alter --add-config no.such.key=1");
-    session.run(CONFIGS, "--entity-type client-metrics --describe");
-    session.run(CLIENT_METRICS, "--list");
-    session.run(CLIENT_METRICS, "--delete --name m");
-    session.run(CLIENT_METRICS, "--delete --name nobody");
-    session.run(CLIENT_METRICS, "--list");
+    recorder.run(CONFIGS, entity + " --describe");
+    recorder.run(CONFIGS, entity + " --alter --add-config interval.ms=60000");
+    recorder.run(CONFIGS, entity + " --alter --add-config no.such.key=1");
+    recorder.run(CONFIGS, "--entity-type client-metrics --describe");
+    recorder.run(CLIENT_METRICS, "--list");
+    recorder.run(CLIENT_METRICS, "--delete --name m");
+    recorder.run(CLIENT_METRICS, "--delete --name nobody");
+    recorder.run(CLIENT_METRICS, "--list");
   }
 
   private void alterGroupConfigs() {
     String entity = "--entity-type groups --entity-name g";
-    session.run(CONFIGS, entity + " --describe");
-    session.run(
+    recorder.run(CONFIGS, entity + " --describe");
+    recorder.run(
         CONFIGS,
         entity
             + " --alter --add-config"
             + " consumer.session.timeout.ms=50000,share.record.lock.duration.ms=20000");
-    session.run(CONFIGS, entity + " --describe");
-    session.run(CONFIGS, entity + " --alter --add-config consumer.session.timeout.ms=1");
-    session.run(CONFIGS, entity + " --alter --add-config consumer.session.timeout.ms=soon");
-    session.run(CONFIGS, entity + " --alter --add-config no.such.key=1");
-    session.run(CONFIGS, entity + " --alter --add-config share.auto.offset.reset=never");
-    session.run(CONFIGS, "--entity-type groups --describe");
-    session.run(
+    recorder.run(CONFIGS, entity + " --describe");
+    recorder.run(CONFIGS, entity + " --alter --add-config consumer.session.timeout.ms=1");
+    recorder.run(CONFIGS, entity + " --alter --add-config consumer.session.timeout.ms=soon");
+    recorder.run(CONFIGS, entity + " --alter --add-config no.such.key=1");
+    recorder.run(CONFIGS, entity + " --alter --add-config share.auto.offset.reset=never");
+    recorder.run(CONFIGS, "--entity-type groups --describe");
+    recorder.run(
         CONFIGS,
         entity
             + " --alter --delete-config consumer.session.timeout.ms,share.record.lock.duration.ms");
-    session.run(CONFIGS, entity + " --describe");
+    recorder.run(CONFIGS, entity + " --describe");
   }
 
   private void manageShareGroups() {
-    session.run(TOPICS, "--create --topic shared --partitions 1");
-    session.run(
+    recorder.run(TOPICS, "--create --topic shared --partitions 1");
+    recorder.run(
         CONFIGS,
         "--entity-type groups --entity-name s --alter --add-config"
             + " share.auto.offset.reset=earliest");
-    session.produce(List.of("one", "two", "three"), "--bootstrap-server", "--topic shared");
-    try (ApacheCliToolRunner consumer = new ApacheCliToolRunner(session.release())) {
+    recorder.produce(List.of("one", "two", "three"), "--bootstrap-server", "--topic shared");
+    try (ApacheCliToolRunner consumer = new ApacheCliToolRunner(recorder.release())) {
       CompletableFuture<CliToolResult> member =
           CompletableFuture.supplyAsync(
               () ->
                   consumer.run(
                       CONSOLE_SHARE_CONSUMER,
                       ("--group s --topic shared --max-messages 4 --bootstrap-server "
-                              + session.bootstrap())
+                              + recorder.bootstrap())
                           .split(" ", -1)));
-      session.await(SHARE_GROUPS, "--describe --group s", "shared +0 +\\d+ +0");
-      session.run(SHARE_GROUPS, "--list --state");
-      session.run(SHARE_GROUPS, "--describe --group s");
-      session.run(SHARE_GROUPS, "--describe --group s --verbose");
-      session.run(SHARE_GROUPS, "--describe --group s --state");
+      recorder.await(SHARE_GROUPS, "--describe --group s", "shared +0 +\\d+ +0");
+      recorder.run(SHARE_GROUPS, "--list --state");
+      recorder.run(SHARE_GROUPS, "--describe --group s");
+      recorder.run(SHARE_GROUPS, "--describe --group s --verbose");
+      recorder.run(SHARE_GROUPS, "--describe --group s --state");
       // The epochs are not compared, because at this point Apache Kafka has bumped its epoch once
       // more than Castellan.
-      session.run(
+      recorder.run(
           SHARE_GROUPS, "--describe --group s --state --verbose", "(?m)^s \\S+ \\S+ Stable");
-      session.run(SHARE_GROUPS, "--describe --group s --members");
-      session.run(SHARE_GROUPS, "--describe --group s --members --verbose", "shared:0");
-      session.run(SHARE_GROUPS, "--reset-offsets --to-earliest --execute --all-topics --group s");
-      session.run(SHARE_GROUPS, "--delete-offsets --topic shared --group s");
-      session.run(SHARE_GROUPS, "--delete --group s");
-      session.produce(List.of("four"), "--bootstrap-server", "--topic shared");
+      recorder.run(SHARE_GROUPS, "--describe --group s --members");
+      recorder.run(SHARE_GROUPS, "--describe --group s --members --verbose", "shared:0");
+      recorder.run(SHARE_GROUPS, "--reset-offsets --to-earliest --execute --all-topics --group s");
+      recorder.run(SHARE_GROUPS, "--delete-offsets --topic shared --group s");
+      recorder.run(SHARE_GROUPS, "--delete --group s");
+      recorder.produce(List.of("four"), "--bootstrap-server", "--topic shared");
       member.join();
     }
-    session.run(SHARE_GROUPS, "--describe --group s --members");
-    session.run(SHARE_GROUPS, "--reset-offsets --to-earliest --dry-run --all-topics --group s");
-    session.run(SHARE_GROUPS, "--reset-offsets --to-earliest --execute --topic shared --group s");
-    session.run(SHARE_GROUPS, "--reset-offsets --to-latest --execute --topic no --group s");
-    session.run(SHARE_GROUPS, "--describe --group s");
-    session.run(SHARE_GROUPS, "--describe --group nobody");
-    session.run(SHARE_GROUPS, "--delete-offsets --topic shared --group s");
-    session.run(SHARE_GROUPS, "--delete-offsets --topic no --group s");
-    session.run(SHARE_GROUPS, "--describe --all-groups");
-    session.run(SHARE_GROUPS, "--delete --group s --group nobody");
-    session.run(SHARE_GROUPS, "--list");
+    recorder.run(SHARE_GROUPS, "--describe --group s --members");
+    recorder.run(SHARE_GROUPS, "--reset-offsets --to-earliest --dry-run --all-topics --group s");
+    recorder.run(SHARE_GROUPS, "--reset-offsets --to-earliest --execute --topic shared --group s");
+    recorder.run(SHARE_GROUPS, "--reset-offsets --to-latest --execute --topic no --group s");
+    recorder.run(SHARE_GROUPS, "--describe --group s");
+    recorder.run(SHARE_GROUPS, "--describe --group nobody");
+    recorder.run(SHARE_GROUPS, "--delete-offsets --topic shared --group s");
+    recorder.run(SHARE_GROUPS, "--delete-offsets --topic no --group s");
+    recorder.run(SHARE_GROUPS, "--describe --all-groups");
+    recorder.run(SHARE_GROUPS, "--delete --group s --group nobody");
+    recorder.run(SHARE_GROUPS, "--list");
   }
 
   private void manageStreamsGroups() {
-    session.run(TOPICS, "--create --topic texts --partitions 2");
-    session.run(TOPICS, "--create --topic counts --partitions 2");
-    session.produce(
+    recorder.run(TOPICS, "--create --topic texts --partitions 2");
+    recorder.run(TOPICS, "--create --topic counts --partitions 2");
+    recorder.produce(
         List.of("key:one two"),
         "--bootstrap-server",
         "--topic texts --property parse.key=true --property key.separator=:");
@@ -155,7 +155,7 @@ final class Kafka4CliScenario {
             directory.resolve("application.properties"),
             List.of(
                 "application.id=counter",
-                "bootstrap.servers=" + session.bootstrap(),
+                "bootstrap.servers=" + recorder.bootstrap(),
                 "group.protocol=streams",
                 "replication.factor=1",
                 "commit.interval.ms=100",
@@ -166,8 +166,8 @@ final class Kafka4CliScenario {
             WordCountStreamsApp.class,
             List.of("texts", "counts", configFile.toString()),
             directory)) {
-      session.await(STREAMS_GROUPS, "--describe --group counter", "(counter .* 0\\s+){4}");
-      session.run(STREAMS_GROUPS, "--list --state");
+      recorder.await(STREAMS_GROUPS, "--describe --group counter", "(counter .* 0\\s+){4}");
+      recorder.run(STREAMS_GROUPS, "--list --state");
       streams("--describe --group counter");
       streams("--describe --group counter --state");
       streams("--describe --group counter --state --verbose");
@@ -186,18 +186,18 @@ final class Kafka4CliScenario {
   }
 
   private void listGroups() {
-    session.run(
+    recorder.run(
         ApacheCliTool.CONSOLE_CONSUMER,
         "--topic texts --from-beginning --max-messages 1 --group classic");
-    session.run(
+    recorder.run(
         ApacheCliTool.CONSOLE_CONSUMER,
         "--topic texts --from-beginning --max-messages 1 --group assigned"
             + " --consumer-property group.protocol=consumer");
-    session.run(
+    recorder.run(
         CONFIGS,
         "--entity-type groups --entity-name s --alter --add-config"
             + " share.auto.offset.reset=earliest");
-    session.run(
+    recorder.run(
         CONSOLE_SHARE_CONSUMER, "--topic texts --group s --max-messages 1 --timeout-ms 20000");
     groups("");
     groups(" --consumer");
@@ -209,9 +209,9 @@ final class Kafka4CliScenario {
     groups(" --protocol none");
     streams("--delete --group counter --delete-all-internal-topics");
     groups(" --streams");
-    session.run(ApacheCliTool.CONSUMER_GROUPS, "--delete --group classic");
-    session.run(ApacheCliTool.CONSUMER_GROUPS, "--delete --group assigned");
-    session.run(TOPICS, "--list");
+    recorder.run(ApacheCliTool.CONSUMER_GROUPS, "--delete --group classic");
+    recorder.run(ApacheCliTool.CONSUMER_GROUPS, "--delete --group assigned");
+    recorder.run(TOPICS, "--list");
   }
 
   /**
@@ -221,25 +221,25 @@ final class Kafka4CliScenario {
   private void updateFeatures() {
     String level = "transaction.version SupportedMinVersion: 0 SupportedMaxVersion: 2";
     String outcome = "^Could not \\w+ \\S+ to \\d+|\\S+ was \\w+ to \\d+";
-    session.run(FEATURES, "describe", level);
-    session.run(FEATURES, "upgrade --feature transaction.version=2");
-    session.run(FEATURES, "describe", level + " FinalizedVersionLevel: \\d");
-    session.run(FEATURES, "upgrade --feature transaction.version=9", outcome);
-    session.run(FEATURES, "upgrade --feature no.such.feature=1", outcome);
-    session.run(FEATURES, "downgrade --feature transaction.version=1");
-    session.run(FEATURES, "downgrade --feature transaction.version=2", outcome);
-    session.run(FEATURES, "describe", level + " FinalizedVersionLevel: \\d");
-    session.run(FEATURES, "disable --feature transaction.version");
-    session.run(FEATURES, "downgrade --feature no.such.feature=0", outcome);
-    session.run(FEATURES, "upgrade --feature transaction.version=2 --dry-run");
+    recorder.run(FEATURES, "describe", level);
+    recorder.run(FEATURES, "upgrade --feature transaction.version=2");
+    recorder.run(FEATURES, "describe", level + " FinalizedVersionLevel: \\d");
+    recorder.run(FEATURES, "upgrade --feature transaction.version=9", outcome);
+    recorder.run(FEATURES, "upgrade --feature no.such.feature=1", outcome);
+    recorder.run(FEATURES, "downgrade --feature transaction.version=1");
+    recorder.run(FEATURES, "downgrade --feature transaction.version=2", outcome);
+    recorder.run(FEATURES, "describe", level + " FinalizedVersionLevel: \\d");
+    recorder.run(FEATURES, "disable --feature transaction.version");
+    recorder.run(FEATURES, "downgrade --feature no.such.feature=0", outcome);
+    recorder.run(FEATURES, "upgrade --feature transaction.version=2 --dry-run");
   }
 
   /** Lists the groups and sorts the output, whose row order is arbitrary. */
   private void groups(String filter) {
-    session.runSorted(GROUPS, "--list" + filter);
+    recorder.runSorted(GROUPS, "--list" + filter);
   }
 
   private void streams(String options) {
-    session.runSorted(STREAMS_GROUPS, options);
+    recorder.runSorted(STREAMS_GROUPS, options);
   }
 }

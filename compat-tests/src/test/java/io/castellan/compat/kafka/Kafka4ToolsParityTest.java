@@ -55,15 +55,15 @@ class Kafka4ToolsParityTest {
 
   @Test
   void shareAndStreamsGroupToolsMatchApacheKafka() {
-    compare(session -> Kafka4CliScenario.run(session, WORKSPACE.directory("files")));
+    compare(recorder -> Kafka4CliScenario.run(recorder, WORKSPACE.directory("files")));
   }
 
   @Test
   void consumerGroupsToolMatchesApacheKafkaForKip848Groups() {
     compare(
-        session ->
+        recorder ->
             ConsumerGroupsCliScenario.run(
-                session, WORKSPACE.directory("files"), "group.protocol=consumer"));
+                recorder, WORKSPACE.directory("files"), "group.protocol=consumer"));
   }
 
   @Test
@@ -75,7 +75,7 @@ class Kafka4ToolsParityTest {
   @Test
   void deleteRecordsToolMatchesApacheKafka() {
     compare(
-        session -> LogDirAdminCliScenario.run(session, WORKSPACE.directory("files"), BROKER_ID));
+        recorder -> LogDirAdminCliScenario.run(recorder, WORKSPACE.directory("files"), BROKER_ID));
   }
 
   private static void compare(Consumer<KafkaCliTranscriptRecorder> script) {

@@ -74,9 +74,9 @@ final class KafkaCliTranscriptRecorder {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
       List<String> transcripts = new ArrayList<>();
       for (ZkAndBrokerProcesses pair : apacheAndCastellan) {
-        KafkaCliTranscriptRecorder session = new KafkaCliTranscriptRecorder(tools, pair);
-        script.accept(session);
-        transcripts.add(session.transcript());
+        KafkaCliTranscriptRecorder recorder = new KafkaCliTranscriptRecorder(tools, pair);
+        script.accept(recorder);
+        transcripts.add(recorder.transcript());
       }
       CliTranscriptAssertions.assertEqual("$ ", transcripts.get(0), transcripts.get(1));
     }

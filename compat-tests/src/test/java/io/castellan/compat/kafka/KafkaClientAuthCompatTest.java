@@ -55,16 +55,16 @@ class KafkaClientAuthCompatTest {
   private static final String OAUTH =
       "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
 
-  private static String trust = "";
-  private static String keys = "";
+  private static String trustStoreConfig = "";
+  private static String keyStoreConfig = "";
 
   @BeforeAll
   static void start() throws IOException {
     SelfSignedKeyStore server = SelfSignedKeyStore.generate(FILES, "server");
     SelfSignedKeyStore alice = SelfSignedKeyStore.generate(FILES, "alice");
     Path trusted = SelfSignedKeyStore.writeTrustStore(FILES.resolve("trust.p12"), server, alice);
-    trust = store("truststore", trusted);
-    keys = store("keystore", alice.keys());
+    trustStoreConfig = store("truststore", trusted);
+    keyStoreConfig = store("keystore", alice.keys());
     String listeners =
         String.join(
             ",",
@@ -76,7 +76,7 @@ class KafkaClientAuthCompatTest {
     lines.add("listeners=" + listeners);
     lines.add("advertised.listeners=" + listeners);
     lines.addAll(store("keystore", server.keys()).lines().toList());
-    lines.addAll(trust.lines().toList());
+    lines.addAll(trustStoreConfig.lines().toList());
     // Client certificates are required only on the SSL listener; SASL_SSL clients have none.
     lines.add("ssl.client.auth=required");
     lines.add("ssl.principal.mapping.rules=RULE:^CN=(.*)$/$1/L,DEFAULT");
@@ -185,8 +185,8 @@ class KafkaClientAuthCompatTest {
   @MethodSource("authenticationMethods")
   void authenticatedClientsCanProduceAndConsume(
       ApacheRelease release, String protocol, String mechanism) throws IOException {
-    String login = mechanism.isEmpty() ? keys : login(mechanism, "alice", "secret");
-    String config = clientConfigFile(protocol, trust, login);
+    String login = mechanism.isEmpty() ? keyStoreConfig : login(mechanism, "alice", "secret");
+    String config = clientConfigFile(protocol, trustStoreConfig, login);
     String address =
         "127.0.0.1:"
             + switch (protocol) {
@@ -240,7 +240,7 @@ class KafkaClientAuthCompatTest {
     String broker = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
     String zooKeeper = "--authorizer-properties zookeeper.connect=127.0.0.1:" + ZOOKEEPER;
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2);
-        ApacheCliToolRunner old = new ApacheCliToolRunner(ApacheRelease.KAFKA_2_7_2)) {
+        ApacheCliToolRunner oldTools = new ApacheCliToolRunner(ApacheRelease.KAFKA_2_7_2)) {
       CliToolResult created =
           tools.run(ApacheCliTool.TOPICS, (broker + " --create --topic bobs-own").split(" "));
       assertEquals(0, created.exitCode(), created::toString);
@@ -259,9 +259,13 @@ class KafkaClientAuthCompatTest {
       CliToolResult allowed = produce(tools, config, "bobs-own");
       assertFalse((allowed.out() + allowed.err()).contains("ERROR"), allowed::toString);
 
-      String listed = acls(old, zooKeeper, "--list --topic bobs-own --resource-pattern-type match");
+      String listed =
+          acls(oldTools, zooKeeper, "--list --topic bobs-own --resource-pattern-type match");
       assertTrue(listed.contains("principal=User:bob, host=*, operation=WRITE"), listed);
-      acls(old, zooKeeper, "--add --deny-principal User:bob --operation Describe --topic bobs-own");
+      acls(
+          oldTools,
+          zooKeeper,
+          "--add --deny-principal User:bob --operation Describe --topic bobs-own");
       Await.until(
           "the deny ACL to take effect",
           Duration.ofSeconds(20),
@@ -276,7 +280,8 @@ class KafkaClientAuthCompatTest {
   void readAclAllowsJoiningEveryGroupType() throws IOException {
     String login = login("PLAIN", "carol", "secret");
     String carol = clientConfigFile("SASL_PLAINTEXT", login);
-    String modern = clientConfigFile("SASL_PLAINTEXT", login, "group.protocol=consumer\n");
+    String consumerProtocolConfig =
+        clientConfigFile("SASL_PLAINTEXT", login, "group.protocol=consumer\n");
     String operator = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
     String client = "--bootstrap-server 127.0.0.1:" + SASL_PLAINTEXT;
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
@@ -295,24 +300,29 @@ class KafkaClientAuthCompatTest {
           operator
               + " --alter --entity-type groups --entity-name carols-shared --add-config"
               + " share.auto.offset.reset=earliest");
-      String three = " --topic carols-topic --max-messages 3 --timeout-ms 30000 --group ";
+      String consumeOptions = " --topic carols-topic --max-messages 3 --timeout-ms 30000 --group ";
       String read =
           run(
               tools,
               ApacheCliTool.CONSOLE_CONSUMER,
-              client + three + "carols-own --from-beginning --consumer.config " + modern);
+              client
+                  + consumeOptions
+                  + "carols-own --from-beginning --consumer.config "
+                  + consumerProtocolConfig);
       assertTrue(read.endsWith("one\ntwo\nthree\n"), read);
       String shared =
           run(
               tools,
               ApacheCliTool.CONSOLE_SHARE_CONSUMER,
-              client + three + "carols-shared --command-config " + carol);
+              client + consumeOptions + "carols-shared --command-config " + carol);
       assertTrue(shared.endsWith("one\ntwo\nthree\n"), shared);
       String describe = client + " --describe --command-config " + carol + " --group ";
-      String own = run(tools, ApacheCliTool.CONSUMER_GROUPS, describe + "carols-own");
-      assertTrue(own.contains("carols-topic"), own);
-      String share = run(tools, ApacheCliTool.SHARE_GROUPS, describe + "carols-shared");
-      assertTrue(share.contains("carols-topic"), share);
+      String consumerGroupDescription =
+          run(tools, ApacheCliTool.CONSUMER_GROUPS, describe + "carols-own");
+      assertTrue(consumerGroupDescription.contains("carols-topic"), consumerGroupDescription);
+      String shareGroupDescription =
+          run(tools, ApacheCliTool.SHARE_GROUPS, describe + "carols-shared");
+      assertTrue(shareGroupDescription.contains("carols-topic"), shareGroupDescription);
     }
   }
 
@@ -367,7 +377,7 @@ class KafkaClientAuthCompatTest {
           clientConfigFile("SASL_PLAINTEXT", login.replace(";", " tokenauth=\"true\";"));
       CliToolResult produced = produce(tools, tokenConfig, "by-token");
       assertFalse((produced.out() + produced.err()).contains("ERROR"), produced::toString);
-      assertRefused("Delegation Token requests are not allowed", tokenConfig);
+      assertTokenCreationRejected("Delegation Token requests are not allowed", tokenConfig);
 
       String hmacOption = " --hmac " + columns[1];
       CliToolResult renewed =
@@ -377,7 +387,7 @@ class KafkaClientAuthCompatTest {
       assertTrue(described.out().contains(columns[0]), described::toString);
       CliToolResult expired = tokens(tools, alice, "--expire --expiry-time-period -1" + hmacOption);
       assertEquals(0, expired.exitCode(), expired::toString);
-      assertRefused("invalid credentials", tokenConfig);
+      assertTokenCreationRejected("invalid credentials", tokenConfig);
     }
   }
 
@@ -386,7 +396,7 @@ class KafkaClientAuthCompatTest {
    * expected message. Uses a new JVM, because the client registers its SCRAM provider only once per
    * JVM and later logins ignore tokens.
    */
-  private static void assertRefused(String expectedMessage, String tokenConfig) {
+  private static void assertTokenCreationRejected(String expectedMessage, String tokenConfig) {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
       CliToolResult run = tokens(tools, tokenConfig, "--create --max-life-time-period -1");
       assertNotEquals(0, run.exitCode(), run::toString);

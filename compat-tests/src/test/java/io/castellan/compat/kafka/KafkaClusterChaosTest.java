@@ -58,7 +58,7 @@ class KafkaClusterChaosTest {
       MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
       cluster.createFullyReplicatedTopic("tx", PARTITIONS);
-      try (VerifyingProducers records =
+      try (VerifyingProducers producers =
               new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS);
           VerifyingConsumer reader = new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS);
           VerifyingTransactionalProducer transactions =
@@ -73,12 +73,12 @@ class KafkaClusterChaosTest {
           Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
           int broker = random.nextInt(FaultInjectionKafkaCluster.BROKERS);
           int durationMs = random.nextInt(MAX_FAULT_MS);
-          history.add(records.count() + ": " + fault + " " + broker + " " + durationMs + " ms");
+          history.add(producers.count() + ": " + fault + " " + broker + " " + durationMs + " ms");
           injectFault(faultCluster, fault, broker, durationMs);
-          records.awaitMore(1 + random.nextInt(500));
+          producers.awaitMore(1 + random.nextInt(500));
           transactions.awaitCommit();
         }
-        reader.stopAndVerify(records.stopAndVerify());
+        reader.stopAndVerify(producers.stopAndVerify());
         transactionReader.stopAndVerify(transactions.stopAndVerify());
       }
       awaitInSync(cluster);

@@ -60,11 +60,11 @@ class KafkaDataDirCompatTest {
     createTopics(ZkAndBrokerProcesses::apache, directory);
     String written = fillAndList(ZkAndBrokerProcesses::apache, directory);
     assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
-    String more = fillAndList(ZkAndBrokerProcesses::castellan, directory);
-    assertEquals(more, list(ZkAndBrokerProcesses::apache, directory));
+    String afterSecondWrite = fillAndList(ZkAndBrokerProcesses::castellan, directory);
+    assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::apache, directory));
     assertEquals(
         2L * TOPICS.size() * RECORDS,
-        more.lines().filter(line -> line.contains(" epoch ")).count());
+        afterSecondWrite.lines().filter(line -> line.contains(" epoch ")).count());
   }
 
   /**
@@ -86,9 +86,11 @@ class KafkaDataDirCompatTest {
     createTopics(ZkAndBrokerProcesses::castellan, directory);
     String written = fillAndList(ZkAndBrokerProcesses::castellan, directory);
     assertEquals(written, list(apache, directory));
-    String more = fillAndList(apache, directory);
-    assertEquals(more, list(ZkAndBrokerProcesses::castellan, directory));
-    assertTrue(more.contains("plain-2 end 1000 committed 216 'by fill'"), more::toString);
+    String afterSecondWrite = fillAndList(apache, directory);
+    assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::castellan, directory));
+    assertTrue(
+        afterSecondWrite.contains("plain-2 end 1000 committed 216 'by fill'"),
+        afterSecondWrite::toString);
   }
 
   /** All acknowledged records must be present, and partial writes must not prevent startup. */
@@ -98,9 +100,9 @@ class KafkaDataDirCompatTest {
       createTopics(ZkAndBrokerProcesses::apache, directory);
       String written = fillAndKill(ZkAndBrokerProcesses::apache, directory);
       assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
-      String more = fillAndKill(ZkAndBrokerProcesses::castellan, directory);
-      assertEquals(more, list(ZkAndBrokerProcesses::apache, directory));
-      assertEquals(more, list(ZkAndBrokerProcesses::castellan, directory));
+      String afterSecondWrite = fillAndKill(ZkAndBrokerProcesses::castellan, directory);
+      assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::apache, directory));
+      assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::castellan, directory));
     }
   }
 
@@ -119,22 +121,22 @@ class KafkaDataDirCompatTest {
         (path, lines) -> ZkAndBrokerProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
     String written = writeOldCodecs(apache, directory, killed);
     assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory, OLD_CODECS));
-    String more = writeOldCodecs(ZkAndBrokerProcesses::castellan, directory, killed);
-    assertEquals(more, list(apache, directory, OLD_CODECS));
-    assertTrue(more.contains("lz4-0 end " + 2 * RECORDS), more::toString);
+    String afterSecondWrite = writeOldCodecs(ZkAndBrokerProcesses::castellan, directory, killed);
+    assertEquals(afterSecondWrite, list(apache, directory, OLD_CODECS));
+    assertTrue(afterSecondWrite.contains("lz4-0 end " + 2 * RECORDS), afterSecondWrite::toString);
   }
 
   private static String writeOldCodecs(
       BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory, boolean killed) {
     try (ZkAndBrokerProcesses servers = start.apply(directory, BROKER_CONFIG);
-        ApacheCliToolRunner old =
+        ApacheCliToolRunner oldClient =
             ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
       List<String> arguments = new ArrayList<>(List.of(servers.bootstrap(), "old"));
       arguments.addAll(
           List.of(Integer.toString(RECORDS), Long.toString(System.currentTimeMillis())));
       OLD_CODECS.forEach(codec -> arguments.add(codec + "=" + codec));
       CliToolResult run =
-          old.run(ProduceSampleRecords.class.getName(), arguments, List.of(), false);
+          oldClient.run(ProduceSampleRecords.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), run::err);
       String listed = run(PrintTopicRecordsAndOffsets.class, servers, OLD_CODECS);
       if (killed) {

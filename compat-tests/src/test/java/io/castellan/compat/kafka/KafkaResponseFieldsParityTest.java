@@ -154,15 +154,15 @@ class KafkaResponseFieldsParityTest {
       int firstFetch,
       int lastFetch)
       throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
-      ProduceFetchScenarios scenarios = new ProduceFetchScenarios(session);
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      ProduceFetchScenarios scenarios = new ProduceFetchScenarios(connection);
       for (int version = firstProduce; version <= lastProduce; version++) {
         scenarios.produce(version);
       }
       for (int version = firstFetch; version <= lastFetch; version++) {
         scenarios.fetch(version);
       }
-      return scenarios.description();
+      return scenarios.transcript();
     }
   }
 
@@ -183,24 +183,24 @@ class KafkaResponseFieldsParityTest {
   private static String runLogScenarios(
       ZkAndBrokerProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
       throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
-      PartitionLogApiScenarios scenarios = new PartitionLogApiScenarios(session);
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      PartitionLogApiScenarios scenarios = new PartitionLogApiScenarios(connection);
       forEachVersion(supported.get(ApiKey.LIST_OFFSETS), scenarios::listOffsets);
       forEachVersion(
           supported.get(ApiKey.OFFSET_FOR_LEADER_EPOCH), scenarios::offsetsForLeaderEpochs);
       forEachVersion(supported.get(ApiKey.DESCRIBE_LOG_DIRS), scenarios::logDirs);
       forEachVersion(supported.get(ApiKey.DELETE_RECORDS), scenarios::deleteRecords);
-      return scenarios.descriptions();
+      return scenarios.transcript();
     }
   }
 
   private static String runConfigScenarios(
       ZkAndBrokerProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
       throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
-      DescribeConfigsScenarios scenarios = new DescribeConfigsScenarios(session);
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      DescribeConfigsScenarios scenarios = new DescribeConfigsScenarios(connection);
       forEachVersion(supported.get(ApiKey.DESCRIBE_CONFIGS), scenarios::describe);
-      return scenarios.description();
+      return scenarios.transcript();
     }
   }
 
@@ -219,9 +219,9 @@ class KafkaResponseFieldsParityTest {
   /** Returns the API versions that a broker supports. */
   private static Map<ApiKey, ApiVersions.Response.ApiVersion> versions(ZkAndBrokerProcesses servers)
       throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       Map<ApiKey, ApiVersions.Response.ApiVersion> supported = new HashMap<>();
-      session
+      connection
           .sendAndReceive(
               ApiKey.API_VERSIONS,
               0,

@@ -27,7 +27,7 @@ class KafkaRollingMigrationTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 6;
-  private static final long PROGRESS = 500;
+  private static final long RECORDS_PER_STEP = 500;
 
   /** The usual config of a durable cluster. Everything else is left at its default. */
   private static final List<String> BROKER_CONFIG =
@@ -53,13 +53,13 @@ class KafkaRollingMigrationTest {
       }
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
       cluster.createFullyReplicatedTopic("never-written", PARTITIONS);
-      try (VerifyingProducers records =
+      try (VerifyingProducers producers =
           new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
         for (boolean toCastellan : new boolean[] {true, false}) {
           for (Map.Entry<Integer, ServerProcess> broker : brokers.entrySet()) {
-            records.awaitMore(PROGRESS);
+            producers.awaitMore(RECORDS_PER_STEP);
             broker.getValue().stop();
-            records.awaitMore(PROGRESS);
+            producers.awaitMore(RECORDS_PER_STEP);
             int id = broker.getKey();
             broker.setValue(
                 toCastellan ? cluster.startCastellan(id) : cluster.startApache(id, APACHE_RELEASE));
@@ -67,7 +67,7 @@ class KafkaRollingMigrationTest {
             cluster.awaitInSync("never-written", BROKERS, PARTITIONS);
           }
         }
-        records.stopAndVerify();
+        producers.stopAndVerify();
       }
       cluster.awaitInSync("t", BROKERS, PARTITIONS);
       brokers.values().forEach(ServerProcess::stop);

@@ -36,7 +36,7 @@ class KerberizedClusterTest {
 
   private static List<String> brokerConfig(int id, int port) {
     String listeners =
-        "PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://localhost:%d".formatted(port, port(id));
+        "PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://localhost:%d".formatted(port, saslPort(id));
     return List.of(
         "broker.id=" + id,
         "listeners=" + listeners,
@@ -53,7 +53,7 @@ class KerberizedClusterTest {
 
   private static final int[] SASL_PORTS = {PortAllocator.free(), PortAllocator.free()};
 
-  private static int port(int id) {
+  private static int saslPort(int id) {
     return SASL_PORTS[id];
   }
 
@@ -61,28 +61,28 @@ class KerberizedClusterTest {
   void brokersZooKeeperAndClientsAuthenticateWithKerberos(@TempDir Path directory)
       throws Exception {
     try (EmbeddedKdc kdc = new EmbeddedKdc(Files.createDirectory(directory.resolve("kdc")))) {
-      String broker = kdc.createJaasLogin("kafka/localhost");
+      String brokerLogin = kdc.createJaasLogin("kafka/localhost");
       Path jaas =
           Files.writeString(
               directory.resolve("jaas.conf"),
               "Server { %s };%nKafkaServer { %s };%nClient { %s };%nKafkaClient { %s };%n"
                   .formatted(
                       kdc.createJaasLogin("zookeeper/localhost"),
-                      broker,
-                      broker,
+                      brokerLogin,
+                      brokerLogin,
                       kdc.createJaasLogin("alice")));
       List<String> options = List.of(kdc.jvmOption(), "-Djava.security.auth.login.config=" + jaas);
       List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
       jvm.addAll(options);
-      int client = PortAllocator.free();
-      String connect = "localhost:" + client;
-      int first = PortAllocator.free();
-      int second = PortAllocator.free();
+      int zooKeeperPort = PortAllocator.free();
+      String connect = "localhost:" + zooKeeperPort;
+      int castellanPort = PortAllocator.free();
+      int apachePort = PortAllocator.free();
       try (ServerProcess zooKeeper =
               ApacheServerLauncher.zooKeeper(
                   ApacheRelease.ZOOKEEPER_3_9_6,
                   Files.createDirectory(directory.resolve("zk")),
-                  client,
+                  zooKeeperPort,
                   List.of(
                       "authProvider.sasl="
                           + "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
@@ -92,17 +92,17 @@ class KerberizedClusterTest {
           ServerProcess castellan =
               CastellanProcessLauncher.kafka(
                   Files.createDirectory(directory.resolve("castellan")),
-                  first,
+                  castellanPort,
                   connect,
-                  brokerConfig(0, first),
+                  brokerConfig(0, castellanPort),
                   jvm);
           ServerProcess apache =
               ApacheServerLauncher.kafka(
                   ApacheRelease.KAFKA_3_4_1,
                   Files.createDirectory(directory.resolve("apache")),
-                  second,
+                  apachePort,
                   connect,
-                  brokerConfig(1, second),
+                  brokerConfig(1, apachePort),
                   jvm)) {
         for (ApacheRelease release :
             List.of(
@@ -112,7 +112,7 @@ class KerberizedClusterTest {
           try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2);
               ApacheCliToolRunner clients =
                   new ApacheCliToolRunner(release).withJvmOptions(options)) {
-            produceAndConsume(directory, tools, clients, "127.0.0.1:" + first);
+            produceAndConsume(directory, tools, clients, "127.0.0.1:" + castellanPort);
           }
         }
         assertTrue(zooKeeper.isAlive() && castellan.isAlive() && apache.isAlive());
@@ -164,7 +164,7 @@ class KerberizedClusterTest {
             ApacheCliTool.CONSOLE_PRODUCER,
             MESSAGES,
             "--broker-list",
-            "localhost:" + port(0),
+            "localhost:" + saslPort(0),
             "--topic",
             topic,
             "--producer.config",
@@ -174,7 +174,7 @@ class KerberizedClusterTest {
         new ArrayList<>(
             List.of(
                 "--bootstrap-server",
-                "localhost:" + port(0),
+                "localhost:" + saslPort(0),
                 "--topic",
                 topic,
                 "--consumer.config",

@@ -84,9 +84,9 @@ class Kip848WithOldBrokerTest {
 
   /** Joins a new KIP-848 group and returns the error code. */
   private static ErrorCode join(int port) throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(port)) {
+    try (RawKafkaConnection connection = new RawKafkaConnection(port)) {
       ConsumerGroupHeartbeat.Response response =
-          session.sendAndReceive(
+          connection.sendAndReceive(
               ApiKey.CONSUMER_GROUP_HEARTBEAT,
               0,
               new ConsumerGroupHeartbeat.Request(

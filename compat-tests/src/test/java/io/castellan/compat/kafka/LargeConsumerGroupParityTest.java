@@ -65,11 +65,13 @@ class LargeConsumerGroupParityTest {
   }
 
   private static Durations measure(ZkAndBrokerProcesses servers) throws Exception {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
-      ConsumerGroupHeartbeatParityTest.createTopic(session, "t", PARTITIONS);
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      ConsumerGroupHeartbeatParityTest.createTopic(connection, "t", PARTITIONS);
       Await.until(
-          "a coordinator", TIMEOUT, () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(session));
-      new ConsumerHeartbeatRecorder(session).awaitCoordinator("crowd");
+          "a coordinator",
+          TIMEOUT,
+          () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(connection));
+      new ConsumerHeartbeatRecorder(connection).awaitCoordinator("crowd");
     }
     try (SimulatedGroupMembers simulatedMembers =
         new SimulatedGroupMembers(servers.kafkaPort(), "crowd", "t")) {

@@ -23,14 +23,14 @@ final class LegacyConsumerGroupsCliScenario {
   private static final int PARTITIONS = 3;
   private static final int RECORDS = 30;
 
-  private final KafkaCliTranscriptRecorder session;
+  private final KafkaCliTranscriptRecorder recorder;
   private final Path directory;
   private final String topic;
   private final String group;
 
-  private LegacyConsumerGroupsCliScenario(KafkaCliTranscriptRecorder session, Path directory) {
-    String prefix = "g" + session.release().version().replace('.', '-');
-    this.session = session;
+  private LegacyConsumerGroupsCliScenario(KafkaCliTranscriptRecorder recorder, Path directory) {
+    String prefix = "g" + recorder.release().version().replace('.', '-');
+    this.recorder = recorder;
     this.directory = directory;
     this.topic = prefix + "-read";
     this.group = prefix + "-readers";
@@ -41,19 +41,19 @@ final class LegacyConsumerGroupsCliScenario {
    *
    * @param directory an empty directory for temporary files
    */
-  static void run(KafkaCliTranscriptRecorder session, Path directory) {
-    LegacyConsumerGroupsCliScenario script =
-        new LegacyConsumerGroupsCliScenario(session, directory);
-    script.write();
-    script.describeActiveGroup();
-    script.describeEmptyGroup();
-    script.describeZooKeeperGroup();
+  static void run(KafkaCliTranscriptRecorder recorder, Path directory) {
+    LegacyConsumerGroupsCliScenario scenario =
+        new LegacyConsumerGroupsCliScenario(recorder, directory);
+    scenario.write();
+    scenario.describeActiveGroup();
+    scenario.describeEmptyGroup();
+    scenario.describeZooKeeperGroup();
   }
 
   private void write() {
-    session.runOnZooKeeper(
+    recorder.runOnZooKeeper(
         TOPICS, "--create --topic " + topic + " --replication-factor 1 --partitions " + PARTITIONS);
-    session.produce(
+    recorder.produce(
         IntStream.range(0, RECORDS).mapToObj(i -> i + ":value " + i).toList(),
         "--broker-list",
         "--topic " + topic + " --property parse.key=true --property key.separator=:");
@@ -61,11 +61,11 @@ final class LegacyConsumerGroupsCliScenario {
 
   private void describeActiveGroup() {
     try (ConsumerProcessLauncher consumers =
-        new ConsumerProcessLauncher(session.bootstrap(), topic, group, directory)) {
+        new ConsumerProcessLauncher(recorder.bootstrap(), topic, group, directory)) {
       ConsumerHistoryReader journals = new ConsumerHistoryReader(directory);
       for (String member : MEMBERS) {
         // one process per member, because these old consumers would block each other
-        consumers.join(session.release(), member, 1, "client.id=reader");
+        consumers.join(recorder.release(), member, 1, "client.id=reader");
       }
       Await.until(
           "two members to have read " + RECORDS + " records",
@@ -83,14 +83,14 @@ final class LegacyConsumerGroupsCliScenario {
   private void describeEmptyGroup() {
     describeGroup();
     groups("--describe --group nobody");
-    if (session.release().isAtLeast(0, 11)) {
+    if (recorder.release().isAtLeast(0, 11)) {
       String reset = "--reset-offsets --group " + group + " --topic " + topic;
       groups(reset + " --to-earliest");
       groups(reset + ":0,1 --to-earliest --execute");
       groups(reset + " --shift-by 2 --execute");
       groups("--describe --group " + group);
     }
-    if (session.release().isAtLeast(1, 1)) {
+    if (recorder.release().isAtLeast(1, 1)) {
       groups("--delete --group " + group);
       groups("--describe --group " + group);
     }
@@ -98,7 +98,7 @@ final class LegacyConsumerGroupsCliScenario {
 
   private void describeGroup() {
     groups("--describe --group " + group);
-    if (session.release().isAtLeast(1, 1)) {
+    if (recorder.release().isAtLeast(1, 1)) {
       groups("--describe --group " + group + " --state");
       groups("--describe --group " + group + " --members");
       groups("--describe --group " + group + " --members --verbose");
@@ -106,11 +106,11 @@ final class LegacyConsumerGroupsCliScenario {
   }
 
   private void describeZooKeeperGroup() {
-    String old = group + "-of-old";
+    String zooKeeperGroup = group + "-of-old";
     Path configFile = directory.resolve("consumer.properties");
     ApacheServerLauncher.write(
-        configFile, List.of("group.id=" + old, "auto.commit.interval.ms=100"));
-    session.runOnZooKeeper(
+        configFile, List.of("group.id=" + zooKeeperGroup, "auto.commit.interval.ms=100"));
+    recorder.runOnZooKeeper(
         CONSOLE_CONSUMER,
         "--topic "
             + topic
@@ -118,16 +118,16 @@ final class LegacyConsumerGroupsCliScenario {
             + RECORDS
             + " --consumer.config "
             + configFile);
-    session.runOnZooKeeper(CONSUMER_GROUPS, "--describe --group " + old);
-    session.runOnZooKeeper(CONSUMER_GROUPS, "--list");
-    session.runOnZooKeeper(CONSUMER_GROUPS, "--delete --group " + old);
-    session.runOnZooKeeper(CONSUMER_GROUPS, "--list");
+    recorder.runOnZooKeeper(CONSUMER_GROUPS, "--describe --group " + zooKeeperGroup);
+    recorder.runOnZooKeeper(CONSUMER_GROUPS, "--list");
+    recorder.runOnZooKeeper(CONSUMER_GROUPS, "--delete --group " + zooKeeperGroup);
+    recorder.runOnZooKeeper(CONSUMER_GROUPS, "--list");
   }
 
   /** Runs kafka-consumer-groups and sorts its output, whose row order is arbitrary. */
   private void groups(String options) {
     boolean needsNewConsumerFlag =
-        !session.release().isAtLeast(0, 10) || session.release() == ApacheRelease.KAFKA_0_10_0_1;
-    session.runSorted(CONSUMER_GROUPS, (needsNewConsumerFlag ? "--new-consumer " : "") + options);
+        !recorder.release().isAtLeast(0, 10) || recorder.release() == ApacheRelease.KAFKA_0_10_0_1;
+    recorder.runSorted(CONSUMER_GROUPS, (needsNewConsumerFlag ? "--new-consumer " : "") + options);
   }
 }

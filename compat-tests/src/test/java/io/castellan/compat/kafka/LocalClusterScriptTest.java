@@ -54,7 +54,7 @@ class LocalClusterScriptTest {
         IntStream.range(BROKER + offset, BROKER + offset + 3)
             .mapToObj(port -> "127.0.0.1:" + port)
             .collect(Collectors.joining(","));
-    VerifyingProducers records;
+    VerifyingProducers producers;
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "cluster", offset)) {
       for (int i = 0; i < 3; i++) {
         servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset + i)::isReady);
@@ -65,14 +65,14 @@ class LocalClusterScriptTest {
         admin.createTopics(List.of(new NewTopic("t", 3, (short) 3))).all().get();
         servers.await(() -> isInSync(admin));
       }
-      records = produceAndVerify(bootstrap);
+      producers = produceAndVerify(bootstrap);
       servers.terminateAndVerify();
     }
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "cluster", offset)) {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
         servers.await(() -> isInSync(admin));
       }
-      records.stopAndVerify();
+      producers.stopAndVerify();
       servers.terminateAndVerify();
     }
   }
@@ -111,10 +111,10 @@ class LocalClusterScriptTest {
   }
 
   private static VerifyingProducers produceAndVerify(String bootstrap) {
-    try (VerifyingProducers records = new VerifyingProducers(bootstrap, "t", 3)) {
-      records.awaitMore(300);
-      records.stopAndVerify();
-      return records;
+    try (VerifyingProducers producers = new VerifyingProducers(bootstrap, "t", 3)) {
+      producers.awaitMore(300);
+      producers.stopAndVerify();
+      return producers;
     }
   }
 

@@ -15,18 +15,19 @@ import java.util.List;
  * levels.
  */
 final class LogDirAdminCliScenario {
-  private final KafkaCliTranscriptRecorder session;
+  private final KafkaCliTranscriptRecorder recorder;
   private final Path directory;
   private final int brokerId;
   private final String brokerOption;
   private final String topic;
 
-  private LogDirAdminCliScenario(KafkaCliTranscriptRecorder session, Path directory, int brokerId) {
-    this.session = session;
+  private LogDirAdminCliScenario(
+      KafkaCliTranscriptRecorder recorder, Path directory, int brokerId) {
+    this.recorder = recorder;
     this.directory = directory;
     this.brokerId = brokerId;
-    this.brokerOption = session.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list";
-    this.topic = "r" + session.release().version().replace('.', '-');
+    this.brokerOption = recorder.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list";
+    this.topic = "r" + recorder.release().version().replace('.', '-');
   }
 
   /**
@@ -34,60 +35,60 @@ final class LogDirAdminCliScenario {
    *
    * @param directory an empty directory for temporary files
    */
-  static void run(KafkaCliTranscriptRecorder session, Path directory, int brokerId) {
-    LogDirAdminCliScenario script = new LogDirAdminCliScenario(session, directory, brokerId);
-    script.describeLogDirs();
-    script.deleteRecords();
-    script.setLogLevels();
+  static void run(KafkaCliTranscriptRecorder recorder, Path directory, int brokerId) {
+    LogDirAdminCliScenario scenario = new LogDirAdminCliScenario(recorder, directory, brokerId);
+    scenario.describeLogDirs();
+    scenario.deleteRecords();
+    scenario.setLogLevels();
   }
 
   private void describeLogDirs() {
-    session.run(TOPICS, "--create --topic " + topic + " --partitions 1");
+    recorder.run(TOPICS, "--create --topic " + topic + " --partitions 1");
     for (int i = 0; i < 3; i++) { // one batch per record
-      session.produce(List.of("value " + i), brokerOption, "--topic " + topic);
+      recorder.produce(List.of("value " + i), brokerOption, "--topic " + topic);
     }
-    session.run(LOG_DIRS, "--describe --topic-list " + topic);
-    session.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list " + brokerId);
-    if (session.release().isAtLeast(3, 0)) {
+    recorder.run(LOG_DIRS, "--describe --topic-list " + topic);
+    recorder.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list " + brokerId);
+    if (recorder.release().isAtLeast(3, 0)) {
       // Tools before 3.0 would retry the missing broker for a minute.
-      session.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list 77," + brokerId);
+      recorder.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list 77," + brokerId);
     }
-    session.run(LOG_DIRS, "--describe --topic-list no-such-topic");
+    recorder.run(LOG_DIRS, "--describe --topic-list no-such-topic");
   }
 
   private void deleteRecords() {
     delete(topic, 2);
-    session.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -2");
+    recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -2");
     delete(topic, 1);
     delete(topic, 1000);
     delete(topic, -5);
     delete(topic, -1);
-    session.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -2");
+    recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -2");
     String compacted = topic + "-compacted";
-    session.run(
+    recorder.run(
         TOPICS, "--create --partitions 1 --config cleanup.policy=compact --topic " + compacted);
     delete(compacted, -1);
-    session.run(TOPICS, "--delete --topic " + compacted);
-    session.run(TOPICS, "--delete --topic " + topic);
+    recorder.run(TOPICS, "--delete --topic " + compacted);
+    recorder.run(TOPICS, "--delete --topic " + topic);
   }
 
-  private void delete(String topicName, long before) {
-    Path file = directory.resolve("until" + before + ".json");
+  private void delete(String topicName, long offset) {
+    Path file = directory.resolve("until" + offset + ".json");
     ApacheServerLauncher.write(
         file,
         List.of(
             "{\"version\":1,\"partitions\":[{\"topic\":\"%s\",\"partition\":0,\"offset\":%d}]}"
-                .formatted(topicName, before)));
-    session.run(DELETE_RECORDS, "--offset-json-file " + file);
+                .formatted(topicName, offset)));
+    recorder.run(DELETE_RECORDS, "--offset-json-file " + file);
   }
 
   private void setLogLevels() {
     String loggers = "--entity-type broker-loggers --entity-name " + brokerId;
-    session.run(CONFIGS, loggers + " --alter --add-config root=LOUD");
-    session.run(CONFIGS, loggers + " --alter --add-config no.such.logger=DEBUG");
-    session.run(CONFIGS, loggers + " --alter --add-config root=ERROR");
-    session.run(CONFIGS, loggers + " --alter --delete-config root");
-    session.run(CONFIGS, loggers + " --alter --add-config root=WARN");
-    session.run(CONFIGS, loggers.replace(" " + brokerId, " x") + " --describe");
+    recorder.run(CONFIGS, loggers + " --alter --add-config root=LOUD");
+    recorder.run(CONFIGS, loggers + " --alter --add-config no.such.logger=DEBUG");
+    recorder.run(CONFIGS, loggers + " --alter --add-config root=ERROR");
+    recorder.run(CONFIGS, loggers + " --alter --delete-config root");
+    recorder.run(CONFIGS, loggers + " --alter --add-config root=WARN");
+    recorder.run(CONFIGS, loggers.replace(" " + brokerId, " x") + " --describe");
   }
 }

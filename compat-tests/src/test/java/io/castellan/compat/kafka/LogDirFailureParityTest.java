@@ -52,9 +52,13 @@ class LogDirFailureParityTest {
               client,
               ZkAndBrokerProcesses::castellan,
               Files.createDirectory(root.resolve("castellan"))));
-      List<String> both = List.of("written [one, two]", "one: 0 one", "two: 0 two");
-      List<String> one = List.of("written [one]", "one: 0 one");
-      assertEquals(Stream.of(both, one, one, both).flatMap(List::stream).toList(), expected);
+      List<String> bothTopicsServed = List.of("written [one, two]", "one: 0 one", "two: 0 two");
+      List<String> oneTopicServed = List.of("written [one]", "one: 0 one");
+      assertEquals(
+          Stream.of(bothTopicsServed, oneTopicServed, oneTopicServed, bothTopicsServed)
+              .flatMap(List::stream)
+              .toList(),
+          expected);
     }
   }
 
@@ -126,11 +130,11 @@ class LogDirFailureParityTest {
       throws IOException {
     Path a = Files.createDirectory(directory.resolve("a"));
     Path b = Files.createDirectory(directory.resolve("b"));
-    List<String> broker = List.of("log.dirs=" + a + "," + b);
+    List<String> brokerConfig = List.of("log.dirs=" + a + "," + b);
     Path movedAside = directory.resolve("gone");
     List<String> transcript = new ArrayList<>();
     Path failing;
-    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, brokerConfig)) {
       transcript.addAll(produceAndConsume(client, servers, 0));
       failing = Files.exists(a.resolve("two-0")) ? a : b;
       servers.kafka().expectLogError(EXPECTED_LOG_ERRORS);
@@ -138,13 +142,13 @@ class LogDirFailureParityTest {
       transcript.addAll(produceAndConsume(client, servers, 1));
     }
     Files.writeString(failing, "no directory");
-    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, brokerConfig)) {
       servers.kafka().expectLogError(EXPECTED_LOG_ERRORS);
       transcript.addAll(produceAndConsume(client, servers, 1));
     }
     Files.delete(failing);
     Files.move(movedAside, failing);
-    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
+    try (ZkAndBrokerProcesses servers = start.apply(directory, brokerConfig)) {
       transcript.addAll(produceAndConsume(client, servers, 0));
     }
     return transcript;

@@ -110,7 +110,7 @@ class LogSegmentFilesParityTest {
       Map<String, String> apache, Map<String, String> castellan) {
     Set<String> unknown = normalizedNames(castellan);
     unknown.removeAll(normalizedNames(apache));
-    unknown.removeIf(kind -> kind.matches(NEWER_MBEANS));
+    unknown.removeIf(name -> name.matches(NEWER_MBEANS));
     if (!unknown.isEmpty()) {
       throw new IllegalStateException("MBeans that Apache Kafka does not have: " + unknown);
     }
@@ -151,8 +151,8 @@ class LogSegmentFilesParityTest {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  private static String number(@Nullable String beanValues) {
-    return String.valueOf(beanValues).replaceFirst(".* ", "");
+  private static String number(@Nullable String value) {
+    return String.valueOf(value).replaceFirst(".* ", "");
   }
 
   private static Outcome runScenario(
@@ -163,8 +163,9 @@ class LogSegmentFilesParityTest {
       throws IOException, JMException {
     Path a = Files.createDirectories(directory.resolve("a"));
     Path b = Files.createDirectories(directory.resolve("b"));
-    List<String> broker = List.of("log.dirs=" + a + "," + b, "log.retention.check.interval.ms=500");
-    try (ZkAndBrokerProcesses servers = start.apply(directory, broker)) {
+    List<String> brokerConfig =
+        List.of("log.dirs=" + a + "," + b, "log.retention.check.interval.ms=500");
+    try (ZkAndBrokerProcesses servers = start.apply(directory, brokerConfig)) {
       List<String> arguments =
           new ArrayList<>(List.of(servers.bootstrap(), a.toString(), b.toString()));
       if (CompatibilityMatrix.isFull()) {

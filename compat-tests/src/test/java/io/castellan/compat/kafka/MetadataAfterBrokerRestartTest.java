@@ -59,8 +59,8 @@ class MetadataAfterBrokerRestartTest {
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
         ServerProcess controller = start(0, controllerPort)) {
-      try (RawKafkaConnection session = new RawKafkaConnection(controllerPort)) {
-        RawProtocolTopicCreator.create(session, Map.of("t", Map.of()), PARTITIONS);
+      try (RawKafkaConnection connection = new RawKafkaConnection(controllerPort)) {
+        RawProtocolTopicCreator.create(connection, Map.of("t", Map.of()), PARTITIONS);
       }
       try (ServerProcess first = start(1, port)) {
         if (killed) {
@@ -86,17 +86,17 @@ class MetadataAfterBrokerRestartTest {
         "the broker's port to open",
         TIMEOUT,
         () -> {
-          try (RawKafkaConnection session = new RawKafkaConnection(port)) {
-            result[0] = leaders(session);
+          try (RawKafkaConnection connection = new RawKafkaConnection(port)) {
+            result[0] = leaders(connection);
           }
           return true;
         });
     return result[0];
   }
 
-  private static String leaders(RawKafkaConnection session) throws IOException {
+  private static String leaders(RawKafkaConnection connection) throws IOException {
     Metadata.Response response =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.METADATA,
             9,
             new Metadata.Request(

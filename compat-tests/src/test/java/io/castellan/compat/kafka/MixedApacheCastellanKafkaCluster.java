@@ -50,14 +50,14 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
    *
    * @param connect the ZooKeeper connect string
    * @param brokerConfig the server.properties lines for every broker
-   * @param tools the release whose tools are used
+   * @param toolsRelease the release whose tools are used
    */
   MixedApacheCastellanKafkaCluster(
-      Path directory, String connect, List<String> brokerConfig, ApacheRelease tools) {
+      Path directory, String connect, List<String> brokerConfig, ApacheRelease toolsRelease) {
     this.directory = directory;
     this.connect = connect;
     this.brokerConfig = brokerConfig;
-    this.tools = new ApacheCliToolRunner(tools);
+    this.tools = new ApacheCliToolRunner(toolsRelease);
   }
 
   /**
@@ -182,11 +182,11 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
   /**
    * Waits until a broker's description of the topic matches.
    *
-   * @param brokerConfig the text that each partition's line must contain, in partition order
+   * @param expectedLines the text that each partition's line must contain, in partition order
    */
-  void awaitDescribed(int id, String topic, String... brokerConfig) {
+  void awaitDescribed(int id, String topic, String... expectedLines) {
     Await.until(
-        "broker " + id + " to describe " + topic + " as " + List.of(brokerConfig),
+        "broker " + id + " to describe " + topic + " as " + List.of(expectedLines),
         TIMEOUT,
         () -> {
           List<String> found =
@@ -195,11 +195,11 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
                   .filter(line -> line.contains("Leader:"))
                   .map(line -> Pattern.compile("\\s+").matcher(line).replaceAll(" "))
                   .toList();
-          if (found.size() != brokerConfig.length) {
+          if (found.size() != expectedLines.length) {
             throw new IllegalStateException(found.toString());
           }
-          for (int i = 0; i < brokerConfig.length; i++) {
-            if (!(found.get(i) + " ").contains(brokerConfig[i] + " ")) {
+          for (int i = 0; i < expectedLines.length; i++) {
+            if (!(found.get(i) + " ").contains(expectedLines[i] + " ")) {
               throw new IllegalStateException(found.toString());
             }
           }

@@ -152,7 +152,7 @@ class MixedClientConsumerGroupTest {
     private final ApacheCliToolRunner tools =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
     private Map<Integer, Long> committed = Map.of();
-    private Map<Path, Integer> before = Map.of();
+    private Map<Path, Integer> journalLengths = Map.of();
 
     GroupFixture(int partitions) throws Exception {
       this.partitions = partitions;
@@ -244,12 +244,12 @@ class MixedClientConsumerGroupTest {
       await("a commit of the new records", () -> !journals.committed().equals(earlier));
       broker.kill();
       committed = journals.committed();
-      before = journals.lengths();
+      journalLengths = journals.lengths();
       broker = startBroker();
     }
 
     void assertNoCommitWasLost() {
-      List<long[]> starts = journals.starts(before);
+      List<long[]> starts = journals.starts(journalLengths);
       assertFalse(starts.isEmpty(), "no member was assigned a partition after the restart");
       for (long[] start : starts) {
         long acknowledged = committed.getOrDefault((int) start[0], 0L);

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
 class MixedClusterBrokerFailoverTest {
-  private static final long PROGRESS = 200;
+  private static final long RECORDS_PER_STEP = 200;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final List<String> BROKER_CONFIG =
       List.of(
@@ -101,15 +101,15 @@ class MixedClusterBrokerFailoverTest {
       }
       create(cluster, "t");
       create(cluster, "gone");
-      try (VerifyingProducers records =
+      try (VerifyingProducers producers =
               new VerifyingProducers(cluster.bootstrap(), "t", INITIAL_ASSIGNMENT.size());
-          VerifyingProducers deletedTopicRecords =
+          VerifyingProducers deletedTopicProducers =
               new VerifyingProducers(cluster.bootstrap(), "gone", INITIAL_ASSIGNMENT.size())) {
         for (int leader : new int[] {1, 2}) {
           for (boolean killed : new boolean[] {true, false}) {
-            records.awaitMore(PROGRESS);
+            producers.awaitMore(RECORDS_PER_STEP);
             stopOrKill(requireNonNull(brokers.get(leader)), killed);
-            records.awaitMore(PROGRESS);
+            producers.awaitMore(RECORDS_PER_STEP);
             brokers.put(leader, layout.start(cluster, leader));
             cluster.awaitInSync("t", 2, INITIAL_ASSIGNMENT.size());
             // The preferred leader election covers this topic too and fails unless it is in sync.
@@ -122,13 +122,13 @@ class MixedClusterBrokerFailoverTest {
           }
         }
         reassign(cluster, REASSIGNMENT);
-        records.awaitMore(PROGRESS);
+        producers.awaitMore(RECORDS_PER_STEP);
         reassign(cluster, INITIAL_ASSIGNMENT);
-        records.awaitMore(PROGRESS);
-        deletedTopicRecords.stopAndVerify();
+        producers.awaitMore(RECORDS_PER_STEP);
+        deletedTopicProducers.stopAndVerify();
         delete(cluster, "gone");
-        records.awaitMore(PROGRESS);
-        records.stopAndVerify();
+        producers.awaitMore(RECORDS_PER_STEP);
+        producers.stopAndVerify();
       }
       brokers.values().forEach(ServerProcess::stop);
       for (int partition = 0; partition < INITIAL_ASSIGNMENT.size(); partition++) {

@@ -24,18 +24,18 @@ class OneWayNetworkPartitionTest {
       MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
       cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
-      try (VerifyingProducers records =
+      try (VerifyingProducers producers =
           new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
         for (int isolated : CompatibilityMatrix.isFull() ? List.of(0, 1) : List.of(0)) {
-          records.awaitMore(100);
+          producers.awaitMore(100);
           faultCluster.interBrokerProxy(isolated).dropResponses();
           cluster.awaitOnlyIsrMember("t", isolated);
           // writes continue on the partitions that other brokers lead
-          records.awaitMore(100);
+          producers.awaitMore(100);
           faultCluster.interBrokerProxy(isolated).restore();
           cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
         }
-        records.stopAndVerify();
+        producers.stopAndVerify();
       }
       faultCluster.stopAll();
       ReplicaLogAssertions.assertReplicasIdentical(

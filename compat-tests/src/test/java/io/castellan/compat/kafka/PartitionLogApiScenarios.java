@@ -59,15 +59,15 @@ final class PartitionLogApiScenarios {
           "kept-and-deleted",
           Map.of("cleanup.policy", "compact,delete"));
 
-  private final RawKafkaConnection session;
+  private final RawKafkaConnection connection;
   private final ResponsesByApiVersion table = new ResponsesByApiVersion();
 
   /** A wall-clock time at which the log had two segments. */
   private final long twoSegmentsTimeMs;
 
-  PartitionLogApiScenarios(RawKafkaConnection session) throws IOException {
-    this.session = session;
-    RawProtocolTopicCreator.create(session, TOPICS, 4);
+  PartitionLogApiScenarios(RawKafkaConnection connection) throws IOException {
+    this.connection = connection;
+    RawProtocolTopicCreator.create(connection, TOPICS, 4);
     write(LOG, SEGMENTS, 700_000, 0);
     write(LOG, SEGMENTS, 700_000, 1000);
     twoSegmentsTimeMs = awaitClockAdvance();
@@ -107,7 +107,7 @@ final class PartitionLogApiScenarios {
   private void produce(@Nullable String transaction, String topic, int partition, ByteBuf records)
       throws IOException {
     Produce.Response response =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.PRODUCE,
             7,
             new SinglePartitionProduceRequestBuilder(
@@ -126,13 +126,13 @@ final class PartitionLogApiScenarios {
         "a producer id",
         TIMEOUT,
         () -> {
-          session.sendAndReceive( // creates the transaction state topic
+          connection.sendAndReceive( // creates the transaction state topic
               ApiKey.FIND_COORDINATOR,
               4,
               new FindCoordinator.Request("", (byte) 1, List.of("open")),
               FindCoordinator.Response.class);
           producer[0] =
-              session.sendAndReceive(
+              connection.sendAndReceive(
                   ApiKey.INIT_PRODUCER_ID,
                   1,
                   new InitProducerId.Request("open", 600_000, -1, (short) -1),
@@ -152,7 +152,7 @@ final class PartitionLogApiScenarios {
         "a transaction",
         TIMEOUT,
         () ->
-            session
+            connection
                     .sendAndReceive(
                         ApiKey.ADD_PARTITIONS_TO_TXN,
                         1,
@@ -173,7 +173,7 @@ final class PartitionLogApiScenarios {
   }
 
   /** Returns the formatted table of responses. */
-  String descriptions() {
+  String transcript() {
     return table.toString();
   }
 
@@ -245,7 +245,7 @@ final class PartitionLogApiScenarios {
       String topic,
       ListOffsets.Request.Partition... requested)
       throws IOException {
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.LIST_OFFSETS,
         version,
         new ListOffsets.Request(
@@ -292,7 +292,7 @@ final class PartitionLogApiScenarios {
       int version, int replica, String topic, int partition, int current, int epoch)
       throws IOException {
     return String.valueOf(
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.OFFSET_FOR_LEADER_EPOCH,
             version,
             new OffsetForLeaderEpoch.Request(
@@ -326,7 +326,7 @@ final class PartitionLogApiScenarios {
       int version, @Nullable List<DescribeLogDirs.Request.DescribableLogDirTopic> requested)
       throws IOException {
     DescribeLogDirs.Response response =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.DESCRIBE_LOG_DIRS,
             version,
             new DescribeLogDirs.Request(requested),
@@ -370,23 +370,23 @@ final class PartitionLogApiScenarios {
   }
 
   private void recordDeleteRecords(
-      String scenario, int version, String topic, int partition, long before) throws IOException {
+      String scenario, int version, String topic, int partition, long offset) throws IOException {
     table.add(
         "DeleteRecords, " + scenario,
         version,
-        String.valueOf(delete(version, topic, partition, before))
+        String.valueOf(delete(version, topic, partition, offset))
             .replace("[partitionIndex=" + version + ",", "["));
   }
 
-  private DeleteRecords.Response delete(int version, String topic, int partition, long before)
+  private DeleteRecords.Response delete(int version, String topic, int partition, long offset)
       throws IOException {
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.DELETE_RECORDS,
         version,
         new DeleteRecords.Request(
             List.of(
                 new DeleteRecords.Request.Topic(
-                    topic, List.of(new DeleteRecords.Request.Partition(partition, before)))),
+                    topic, List.of(new DeleteRecords.Request.Partition(partition, offset)))),
             30_000),
         DeleteRecords.Response.class);
   }

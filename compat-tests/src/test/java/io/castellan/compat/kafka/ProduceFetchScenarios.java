@@ -53,17 +53,17 @@ final class ProduceFetchScenarios {
           "empty",
           Map.of());
 
-  private final RawKafkaConnection session;
+  private final RawKafkaConnection connection;
   private final Map<String, Uuid> ids;
   private final ResponsesByApiVersion table = new ResponsesByApiVersion();
 
-  ProduceFetchScenarios(RawKafkaConnection session) throws IOException {
-    this.session = session;
-    this.ids = RawProtocolTopicCreator.create(session, TOPICS, PARTITIONS);
+  ProduceFetchScenarios(RawKafkaConnection connection) throws IOException {
+    this.connection = connection;
+    this.ids = RawProtocolTopicCreator.create(connection, TOPICS, PARTITIONS);
   }
 
   /** Returns the formatted table of responses. */
-  String description() {
+  String transcript() {
     return table.toString();
   }
 
@@ -71,7 +71,7 @@ final class ProduceFetchScenarios {
     sendAndRecord("acks=1", version, produce(version, 1, PLAIN, records(version, "a", "b")));
     sendAndRecord("acks=-1", version, produce(version, -1, PLAIN, records(version, "a", "b")));
     sendAndRecord("acks=7", version, produce(version, 7, PLAIN, records(version, "a", "b")));
-    session.send(
+    connection.send(
         ApiKey.PRODUCE, version, produce(version, 0, PLAIN, records(version, "a", "b")).request());
     sendAndRecord("after acks=0", version, produce(version, 1, PLAIN, records(version, "c")));
     sendAndRecord("unknown topic", version, produce(version, 1, "unknown", records(version, "a")));
@@ -154,7 +154,7 @@ final class ProduceFetchScenarios {
   private void sendAndRecord(String scenario, int version, ProduceAttempt attempt)
       throws IOException {
     Produce.Response response =
-        session.sendAndReceive(ApiKey.PRODUCE, version, attempt.request, Produce.Response.class);
+        connection.sendAndReceive(ApiKey.PRODUCE, version, attempt.request, Produce.Response.class);
     record(
         "Produce, " + scenario,
         version,
@@ -259,7 +259,7 @@ final class ProduceFetchScenarios {
   private int sendAndRecord(String scenario, int version, FetchRequestBuilder builder)
       throws IOException {
     Fetch.Response response =
-        session.sendAndReceive(ApiKey.FETCH, version, builder.request(), Fetch.Response.class);
+        connection.sendAndReceive(ApiKey.FETCH, version, builder.request(), Fetch.Response.class);
     StringBuilder description = new StringBuilder(String.valueOf(response));
     if (response != null) {
       for (Fetch.Response.FetchableTopicResponse topic : response.responses()) {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("NullAway") // the broker is expected to respond
 record RawClassicGroupClient(
-    RawKafkaConnection session,
+    RawKafkaConnection connection,
     ToIntFunction<ApiKey> versions,
     Map<String, Uuid> topics,
     String group,
@@ -48,31 +48,31 @@ record RawClassicGroupClient(
 
   /** Creates a client that has not joined the group. */
   RawClassicGroupClient(
-      RawKafkaConnection session,
+      RawKafkaConnection connection,
       ToIntFunction<ApiKey> versions,
       Map<String, Uuid> topics,
       String group) {
-    this(session, versions, topics, group, "", null, -1, 1);
+    this(connection, versions, topics, group, "", null, -1, 1);
   }
 
   RawClassicGroupClient withMemberId(String newId) {
     return new RawClassicGroupClient(
-        session, versions, topics, group, newId, instanceId, generation, metadataBytes);
+        connection, versions, topics, group, newId, instanceId, generation, metadataBytes);
   }
 
   RawClassicGroupClient withInstanceId(@Nullable String newInstance) {
     return new RawClassicGroupClient(
-        session, versions, topics, group, id, newInstance, generation, metadataBytes);
+        connection, versions, topics, group, id, newInstance, generation, metadataBytes);
   }
 
   RawClassicGroupClient withGeneration(int newGeneration) {
     return new RawClassicGroupClient(
-        session, versions, topics, group, id, instanceId, newGeneration, metadataBytes);
+        connection, versions, topics, group, id, instanceId, newGeneration, metadataBytes);
   }
 
   RawClassicGroupClient withMetadataBytes(int newMetadataBytes) {
     return new RawClassicGroupClient(
-        session, versions, topics, group, id, instanceId, generation, newMetadataBytes);
+        connection, versions, topics, group, id, instanceId, generation, newMetadataBytes);
   }
 
   int version(ApiKey api) {
@@ -86,7 +86,7 @@ record RawClassicGroupClient(
   }
 
   JoinGroup.Response join(int timeoutMs, String type, String... protocols) throws IOException {
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.JOIN_GROUP,
         version(ApiKey.JOIN_GROUP),
         joinRequest(timeoutMs, type, protocols),
@@ -98,13 +98,13 @@ record RawClassicGroupClient(
    * joined.
    */
   void beginJoin() throws IOException {
-    session.send(
+    connection.send(
         ApiKey.JOIN_GROUP, version(ApiKey.JOIN_GROUP), joinRequest(TIMEOUT_MS, TYPE, PROTOCOL));
   }
 
   JoinGroup.Response endJoin() throws IOException {
     return RawKafkaConnection.decode(
-        ApiKey.JOIN_GROUP, version(ApiKey.JOIN_GROUP), JoinGroup.Response.class, session.read());
+        ApiKey.JOIN_GROUP, version(ApiKey.JOIN_GROUP), JoinGroup.Response.class, connection.read());
   }
 
   private JoinGroup.Request joinRequest(int timeoutMs, String type, String... protocols) {
@@ -134,7 +134,7 @@ record RawClassicGroupClient(
    */
   SyncGroup.Response sync(String type, String protocol, Map<String, Integer> assignmentSizes)
       throws IOException {
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.SYNC_GROUP,
         version(ApiKey.SYNC_GROUP),
         syncRequest(type, protocol, assignmentSizes),
@@ -146,13 +146,13 @@ record RawClassicGroupClient(
    * assignment.
    */
   void beginSync() throws IOException {
-    session.send(
+    connection.send(
         ApiKey.SYNC_GROUP, version(ApiKey.SYNC_GROUP), syncRequest(TYPE, PROTOCOL, Map.of()));
   }
 
   SyncGroup.Response endSync() throws IOException {
     return RawKafkaConnection.decode(
-        ApiKey.SYNC_GROUP, version(ApiKey.SYNC_GROUP), SyncGroup.Response.class, session.read());
+        ApiKey.SYNC_GROUP, version(ApiKey.SYNC_GROUP), SyncGroup.Response.class, connection.read());
   }
 
   private SyncGroup.Request syncRequest(
@@ -176,7 +176,7 @@ record RawClassicGroupClient(
   }
 
   Heartbeat.Response heartbeat() throws IOException {
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.HEARTBEAT,
         version(ApiKey.HEARTBEAT),
         new Heartbeat.Request(
@@ -191,7 +191,7 @@ record RawClassicGroupClient(
   /** Sends LeaveGroup for the given members. Versions before 3 send only the first. */
   LeaveGroup.Response leave(LeaveGroup.Request.MemberIdentity... members) throws IOException {
     int version = version(ApiKey.LEAVE_GROUP);
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.LEAVE_GROUP,
         version,
         version < FIRST_VERSION_WITH_INSTANCE_ID
@@ -213,7 +213,7 @@ record RawClassicGroupClient(
   OffsetCommit.Response commit(String topic, int partition, @Nullable String metadata)
       throws IOException {
     int version = version(ApiKey.OFFSET_COMMIT);
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.OFFSET_COMMIT,
         version,
         new OffsetCommit.Request(
@@ -258,7 +258,7 @@ record RawClassicGroupClient(
                             : List.of(
                                 new OffsetFetch.Request.Topics(topic, idOf(topic), requested)))),
                 false);
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.OFFSET_FETCH, version, request, OffsetFetch.Response.class);
   }
 
@@ -266,7 +266,7 @@ record RawClassicGroupClient(
 
   DescribeGroups.Response describe() throws IOException {
     int version = version(ApiKey.DESCRIBE_GROUPS);
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.DESCRIBE_GROUPS,
         version,
         new DescribeGroups.Request(List.of(group), version >= 3),
@@ -274,7 +274,7 @@ record RawClassicGroupClient(
   }
 
   DeleteGroups.Response delete() throws IOException {
-    return session.sendAndReceive(
+    return connection.sendAndReceive(
         ApiKey.DELETE_GROUPS,
         version(ApiKey.DELETE_GROUPS),
         new DeleteGroups.Request(List.of(group)),

@@ -64,12 +64,12 @@ public final class RawKafkaConnection implements AutoCloseable {
     List<Object> parts = new ArrayList<>();
     frame.transferTo(parts);
     byte[] bytes = new byte[frame.sizeInBytes()];
-    int at = 0;
+    int position = 0;
     for (Object part : parts) {
       ByteBuf buffer = (ByteBuf) part;
       int length = buffer.readableBytes();
-      buffer.readBytes(bytes, at, length);
-      at += length;
+      buffer.readBytes(bytes, position, length);
+      position += length;
       buffer.release();
     }
     return bytes;

@@ -27,7 +27,7 @@ final class RawProtocolTopicCreator {
    * @return the topic ids by name
    */
   static Map<String, Uuid> create(
-      RawKafkaConnection session, Map<String, Map<String, String>> configs, int partitions)
+      RawKafkaConnection connection, Map<String, Map<String, String>> configs, int partitions)
       throws IOException {
     List<CreateTopics.Request.CreatableTopic> topics = new ArrayList<>();
     configs.forEach(
@@ -41,7 +41,7 @@ final class RawProtocolTopicCreator {
               new CreateTopics.Request.CreatableTopic(
                   name, partitions, (short) 1, List.of(), topicConfigs));
         });
-    session.sendAndReceive(
+    connection.sendAndReceive(
         ApiKey.CREATE_TOPICS,
         5,
         new CreateTopics.Request(topics, 30_000, false),
@@ -50,25 +50,25 @@ final class RawProtocolTopicCreator {
     Await.until(
         "leaders of new topics",
         TIMEOUT,
-        () -> allHaveLeaders(session, configs.keySet(), partitions, ids));
+        () -> allHaveLeaders(connection, configs.keySet(), partitions, ids));
     // Metadata may name a leader before that broker has become the leader.
     for (String topic : configs.keySet()) {
       for (int partition = 0; partition < partitions; partition++) {
         FetchRequestBuilder probe = new FetchRequestBuilder(12, ids).from(topic, partition, 0, 0);
-        Await.until("the leader of " + topic, TIMEOUT, () -> fetchSucceeds(session, probe));
+        Await.until("the leader of " + topic, TIMEOUT, () -> fetchSucceeds(connection, probe));
       }
     }
     return ids;
   }
 
   private static boolean allHaveLeaders(
-      RawKafkaConnection session, Iterable<String> names, int partitions, Map<String, Uuid> ids)
+      RawKafkaConnection connection, Iterable<String> names, int partitions, Map<String, Uuid> ids)
       throws IOException {
     List<Metadata.Request.Topic> requested = new ArrayList<>();
     names.forEach(name -> requested.add(new Metadata.Request.Topic(Uuid.ZERO, name)));
     boolean all = true;
     for (Metadata.Response.Topic topic :
-        session
+        connection
             .sendAndReceive(
                 ApiKey.METADATA,
                 12,
@@ -83,9 +83,9 @@ final class RawProtocolTopicCreator {
     return all;
   }
 
-  private static boolean fetchSucceeds(RawKafkaConnection session, FetchRequestBuilder probe)
+  private static boolean fetchSucceeds(RawKafkaConnection connection, FetchRequestBuilder probe)
       throws IOException {
-    return session
+    return connection
             .sendAndReceive(ApiKey.FETCH, 12, probe.request(), Fetch.Response.class)
             .responses()
             .get(0)

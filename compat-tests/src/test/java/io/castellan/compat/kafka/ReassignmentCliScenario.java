@@ -19,14 +19,14 @@ final class ReassignmentCliScenario {
   /** At this rate, moving a replica takes more than half an hour. */
   private static final int SLOW_BYTES_PER_SECOND = 1000;
 
-  private final KafkaCliTranscriptRecorder session;
+  private final KafkaCliTranscriptRecorder recorder;
   private final Path directory;
   private final String topic;
 
-  private ReassignmentCliScenario(KafkaCliTranscriptRecorder session, Path directory) {
-    this.session = session;
+  private ReassignmentCliScenario(KafkaCliTranscriptRecorder recorder, Path directory) {
+    this.recorder = recorder;
     this.directory = directory;
-    this.topic = "m" + session.release().version().replace('.', '-');
+    this.topic = "m" + recorder.release().version().replace('.', '-');
   }
 
   /**
@@ -34,24 +34,24 @@ final class ReassignmentCliScenario {
    *
    * @param directory an empty directory for temporary files
    */
-  static void run(KafkaCliTranscriptRecorder session, Path directory) {
-    ReassignmentCliScenario script = new ReassignmentCliScenario(session, directory);
-    script.write();
-    script.setReplicationThrottles();
-    script.generateAssignments();
-    script.reassignThrottledAndCancel();
-    script.reassignAndVerify();
-    script.tryInvalidReassignments();
-    if (!session.release().isAtLeast(3, 0)) {
-      script.reassignThroughZooKeeper();
+  static void run(KafkaCliTranscriptRecorder recorder, Path directory) {
+    ReassignmentCliScenario scenario = new ReassignmentCliScenario(recorder, directory);
+    scenario.write();
+    scenario.setReplicationThrottles();
+    scenario.generateAssignments();
+    scenario.reassignThrottledAndCancel();
+    scenario.reassignAndVerify();
+    scenario.tryInvalidReassignments();
+    if (!recorder.release().isAtLeast(3, 0)) {
+      scenario.reassignThroughZooKeeper();
     }
-    script.electLeaders();
-    session.run(TOPICS, "--delete --topic " + script.topic);
+    scenario.electLeaders();
+    recorder.run(TOPICS, "--delete --topic " + scenario.topic);
   }
 
   private void write() {
-    session.run(TOPICS, "--create --topic " + topic + " --replica-assignment 0:1");
-    session.runPerfTool(
+    recorder.run(TOPICS, "--create --topic " + topic + " --replica-assignment 0:1");
+    recorder.runPerfTool(
         PRODUCER_PERF,
         "--num-records 3000 --record-size 1000 --throughput -1 --producer-props acks=all"
             + " bootstrap.servers=BROKER --topic "
@@ -66,7 +66,7 @@ final class ReassignmentCliScenario {
     String rates =
         "leader.replication.throttled.rate=%1$d,follower.replication.throttled.rate=%1$d";
     for (int broker = 0; broker < 3; broker++) {
-      session.await(
+      recorder.await(
           CONFIGS,
           "--alter --entity-type brokers --entity-name "
               + broker
@@ -74,7 +74,7 @@ final class ReassignmentCliScenario {
               + rates.formatted(SLOW_BYTES_PER_SECOND),
           "Completed");
     }
-    session.await(
+    recorder.await(
         CONFIGS,
         "--alter --entity-type topics --entity-name "
             + topic
@@ -88,7 +88,7 @@ final class ReassignmentCliScenario {
         "--generate --topics-to-move-json-file "
             + file("topics", "{\"version\":1,\"topics\":[{\"topic\":\"" + topic + "\"}]}");
     // The proposed brokers are random, so they are not compared.
-    session.run(
+    recorder.run(
         REASSIGN_PARTITIONS, generate + " --broker-list 0,1,2", "(?m)^[A-Z].*|^\\{.*\"replicas\":");
     reassign(generate + " --broker-list 2");
     reassign(generate + " --broker-list 0,7");
@@ -101,37 +101,37 @@ final class ReassignmentCliScenario {
   private void reassignThrottledAndCancel() {
     String plan = plan("slow", topic, 0, "[2,1]");
     reassign("--execute --throttle " + SLOW_BYTES_PER_SECOND + plan);
-    session.await(REASSIGN_PARTITIONS, "--list", topic + "-0: replicas: 2,1,0. adding: 2.");
+    recorder.await(REASSIGN_PARTITIONS, "--list", topic + "-0: replicas: 2,1,0. adding: 2.");
     reassign("--list");
     reassign("--verify" + plan);
     reassign("--execute" + plan("other", topic, 0, "[1,2]"));
     reassign("--execute --additional --throttle " + 2 * SLOW_BYTES_PER_SECOND + plan);
     showThrottles();
-    session.run(TOPICS, "--describe --topic " + topic);
+    recorder.run(TOPICS, "--describe --topic " + topic);
     reassign("--cancel --preserve-throttles" + plan);
     showThrottles();
     reassign("--cancel" + plan);
     showThrottles();
     reassign("--list");
     reassign("--verify" + plan);
-    session.run(TOPICS, "--describe --topic " + topic);
+    recorder.run(TOPICS, "--describe --topic " + topic);
   }
 
   private void showThrottles() {
-    session.run(CONFIGS, "--describe --entity-type topics --entity-name " + topic);
+    recorder.run(CONFIGS, "--describe --entity-type topics --entity-name " + topic);
     for (int broker = 0; broker < 3; broker++) {
-      session.run(CONFIGS, "--describe --entity-type brokers --entity-name " + broker);
+      recorder.run(CONFIGS, "--describe --entity-type brokers --entity-name " + broker);
     }
   }
 
   private void reassignAndVerify() {
     String plan = plan("quick", topic, 0, "[2,1]");
     reassign("--execute --throttle 100000000" + plan);
-    session.await(REASSIGN_PARTITIONS, "--verify --preserve-throttles" + plan, "is complete");
+    recorder.await(REASSIGN_PARTITIONS, "--verify --preserve-throttles" + plan, "is complete");
     showThrottles();
     reassign("--verify" + plan);
     showThrottles();
-    session.run(TOPICS, "--describe --topic " + topic);
+    recorder.run(TOPICS, "--describe --topic " + topic);
   }
 
   private void tryInvalidReassignments() {
@@ -150,44 +150,45 @@ final class ReassignmentCliScenario {
    */
   private void reassignThroughZooKeeper() {
     String plan = plan("zookeeper", topic, 0, "[0,1]");
-    session.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute --throttle 100000000" + plan);
-    session.await(REASSIGN_PARTITIONS, "--verify --preserve-throttles" + plan, "is complete");
-    session.runOnZooKeeper(REASSIGN_PARTITIONS, "--verify" + plan);
+    recorder.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute --throttle 100000000" + plan);
+    recorder.await(REASSIGN_PARTITIONS, "--verify --preserve-throttles" + plan, "is complete");
+    recorder.runOnZooKeeper(REASSIGN_PARTITIONS, "--verify" + plan);
     showThrottles();
-    session.run(TOPICS, "--describe --topic " + topic);
-    session.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute" + plan("wrong", topic, 0, "[0,7]"));
+    recorder.run(TOPICS, "--describe --topic " + topic);
+    recorder.runOnZooKeeper(REASSIGN_PARTITIONS, "--execute" + plan("wrong", topic, 0, "[0,7]"));
     reassign("--execute" + plan("back", topic, 0, "[2,1]"));
-    session.await(REASSIGN_PARTITIONS, "--verify" + plan("back", topic, 0, "[2,1]"), "is complete");
+    recorder.await(
+        REASSIGN_PARTITIONS, "--verify" + plan("back", topic, 0, "[2,1]"), "is complete");
   }
 
   private void electLeaders() {
     String partitionOptions = " --topic " + topic + " --partition 0";
-    session.run(LEADER_ELECTION, "--election-type preferred" + partitionOptions);
-    session.run(LEADER_ELECTION, "--election-type unclean" + partitionOptions);
-    session.run(LEADER_ELECTION, "--election-type preferred --partition 5 --topic " + topic);
-    session.run(LEADER_ELECTION, "--election-type preferred --partition 0 --topic no-such-topic");
+    recorder.run(LEADER_ELECTION, "--election-type preferred" + partitionOptions);
+    recorder.run(LEADER_ELECTION, "--election-type unclean" + partitionOptions);
+    recorder.run(LEADER_ELECTION, "--election-type preferred --partition 5 --topic " + topic);
+    recorder.run(LEADER_ELECTION, "--election-type preferred --partition 0 --topic no-such-topic");
     // Reorder the replicas so that the preferred leader is not the current leader.
     String plan = plan("turned", topic, 0, "[1,2]");
     reassign("--execute" + plan);
-    session.await(REASSIGN_PARTITIONS, "--verify" + plan, "is complete");
-    session.run(TOPICS, "--describe --topic " + topic);
-    if (session.release().isAtLeast(3, 0)) {
-      session.run(
+    recorder.await(REASSIGN_PARTITIONS, "--verify" + plan, "is complete");
+    recorder.run(TOPICS, "--describe --topic " + topic);
+    if (recorder.release().isAtLeast(3, 0)) {
+      recorder.run(
           LEADER_ELECTION, "--election-type preferred --path-to-json-file " + partitions("one"));
     } else {
-      session.run(PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
-      session.run(PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
+      recorder.run(PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
+      recorder.run(PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
     }
-    session.run(TOPICS, "--describe --topic " + topic);
-    if (!session.release().isAtLeast(3, 0)) {
+    recorder.run(TOPICS, "--describe --topic " + topic);
+    if (!recorder.release().isAtLeast(3, 0)) {
       String back = plan("turned back", topic, 0, "[2,1]");
       reassign("--execute" + back);
-      session.await(REASSIGN_PARTITIONS, "--verify" + back, "is complete");
-      session.runOnZooKeeper(
+      recorder.await(REASSIGN_PARTITIONS, "--verify" + back, "is complete");
+      recorder.runOnZooKeeper(
           PREFERRED_REPLICA_ELECTION, "--path-to-json-file " + partitions("one"));
-      session.await(TOPICS, "--describe --topic " + topic, "Leader: 2");
+      recorder.await(TOPICS, "--describe --topic " + topic, "Leader: 2");
     }
-    session.run(LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
+    recorder.run(LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
   }
 
   private Path partitions(String name) {
@@ -208,6 +209,6 @@ final class ReassignmentCliScenario {
   }
 
   private void reassign(String options) {
-    session.run(REASSIGN_PARTITIONS, options);
+    recorder.run(REASSIGN_PARTITIONS, options);
   }
 }

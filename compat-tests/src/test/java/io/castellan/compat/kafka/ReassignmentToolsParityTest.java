@@ -58,17 +58,17 @@ class ReassignmentToolsParityTest {
       }
       for (ApacheRelease release : RELEASES) {
         try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-          KafkaCliTranscriptRecorder session =
+          KafkaCliTranscriptRecorder recorder =
               new KafkaCliTranscriptRecorder(tools, cluster.bootstrap(), connect);
-          ReassignmentCliScenario.run(session, workspace.directory("files"));
-          transcripts.append(session.transcript());
+          ReassignmentCliScenario.run(recorder, workspace.directory("files"));
+          transcripts.append(recorder.transcript());
         }
       }
       try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-        KafkaCliTranscriptRecorder session =
+        KafkaCliTranscriptRecorder recorder =
             new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + cluster.port(0), connect);
-        runUncleanElection(session, cluster, useApache);
-        transcripts.append(session.transcript());
+        runUncleanElection(recorder, cluster, useApache);
+        transcripts.append(recorder.transcript());
       }
       for (int id = 0; id < 3; id++) {
         cluster.broker(id).stop();
@@ -90,31 +90,31 @@ class ReassignmentToolsParityTest {
    * out-of-sync replica the leader.
    */
   private static void runUncleanElection(
-      KafkaCliTranscriptRecorder session,
+      KafkaCliTranscriptRecorder recorder,
       MixedApacheCastellanKafkaCluster cluster,
       boolean useApache) {
     String topic = " --topic lost";
     String unclean = "--election-type unclean --partition 0" + topic;
-    session.run(ApacheCliTool.TOPICS, "--create --replica-assignment 1:2" + topic);
-    session.produce(
+    recorder.run(ApacheCliTool.TOPICS, "--create --replica-assignment 1:2" + topic);
+    recorder.produce(
         List.of("on both"), "--bootstrap-server", "--request-required-acks all" + topic);
     cluster.broker(2).stop();
     cluster.awaitOnlyIsrMember("lost", 1);
-    session.produce(List.of("on one"), "--bootstrap-server", topic.strip());
+    recorder.produce(List.of("on one"), "--bootstrap-server", topic.strip());
     cluster.broker(1).kill();
-    session.await(ApacheCliTool.TOPICS, "--describe" + topic, "Leader: none");
-    session.run(ApacheCliTool.LEADER_ELECTION, unclean);
+    recorder.await(ApacheCliTool.TOPICS, "--describe" + topic, "Leader: none");
+    recorder.run(ApacheCliTool.LEADER_ELECTION, unclean);
     start(cluster, 2, useApache);
-    session.run(ApacheCliTool.TOPICS, "--describe" + topic);
-    session.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
-    session.run(ApacheCliTool.LEADER_ELECTION, unclean);
-    session.run(ApacheCliTool.TOPICS, "--describe" + topic);
-    session.produce(List.of("later"), "--bootstrap-server", topic.strip());
+    recorder.run(ApacheCliTool.TOPICS, "--describe" + topic);
+    recorder.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
+    recorder.run(ApacheCliTool.LEADER_ELECTION, unclean);
+    recorder.run(ApacheCliTool.TOPICS, "--describe" + topic);
+    recorder.produce(List.of("later"), "--bootstrap-server", topic.strip());
     start(cluster, 1, useApache).expectLogError("Truncating committed records");
     cluster.awaitInSync("lost", 2, 1);
-    session.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
-    session.run(ApacheCliTool.TOPICS, "--describe" + topic);
-    session.run(
+    recorder.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
+    recorder.run(ApacheCliTool.TOPICS, "--describe" + topic);
+    recorder.run(
         ApacheCliTool.CONSOLE_CONSUMER,
         "--from-beginning --timeout-ms 20000 --max-messages 2" + topic);
   }

@@ -62,14 +62,14 @@ class ReplicaInApacheClusterTest {
   void followsAndLeadsWithoutLosingAcknowledgedRecords(
       ApacheBrokers apacheBrokers, @TempDir Path directory) {
     ApacheRelease apacheRelease = apacheBrokers.release;
-    List<String> lines = new ArrayList<>(BROKER_CONFIG);
-    lines.add("inter.broker.protocol.version=" + apacheBrokers.protocol);
+    List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);
+    brokerConfig.add("inter.broker.protocol.version=" + apacheBrokers.protocol);
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
         MixedApacheCastellanKafkaCluster cluster =
             new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, lines, apacheRelease)) {
+                directory, "127.0.0.1:" + port, brokerConfig, apacheRelease)) {
       ServerProcess controller = cluster.startApache(0, apacheRelease);
       ServerProcess other = cluster.startApache(1, apacheRelease);
       ServerProcess castellan = cluster.startCastellan(2);

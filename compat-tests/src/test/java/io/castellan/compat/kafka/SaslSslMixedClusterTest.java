@@ -79,15 +79,15 @@ class SaslSslMixedClusterTest {
   void castellanAndApacheBrokersReplicateOverSaslSsl(@TempDir Path directory) throws IOException {
     SelfSignedKeyStore certificate = SelfSignedKeyStore.generate(directory, "member");
     Path trust = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), certificate);
-    int tls = PortAllocator.free();
-    int first = PortAllocator.free();
-    int second = PortAllocator.free();
-    String connect = "localhost:" + tls;
+    int zooKeeperTlsPort = PortAllocator.free();
+    int castellanPort = PortAllocator.free();
+    int apachePort = PortAllocator.free();
+    String connect = "localhost:" + zooKeeperTlsPort;
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zk")),
                 PortAllocator.free(),
-                "secureClientPort=" + tls,
+                "secureClientPort=" + zooKeeperTlsPort,
                 "ssl.keyStore.location=" + certificate.keys(),
                 "ssl.keyStore.password=" + SelfSignedKeyStore.PASSWORD,
                 "ssl.trustStore.location=" + trust,
@@ -95,19 +95,19 @@ class SaslSslMixedClusterTest {
         ServerProcess castellan =
             CastellanProcessLauncher.kafka(
                 Files.createDirectory(directory.resolve("castellan")),
-                first,
+                castellanPort,
                 connect,
-                brokerConfig(0, first, certificate, trust).toArray(String[]::new));
+                brokerConfig(0, castellanPort, certificate, trust).toArray(String[]::new));
         ServerProcess apache =
             ApacheServerLauncher.kafka(
                 ApacheRelease.KAFKA_3_4_1,
                 Files.createDirectory(directory.resolve("apache")),
-                second,
+                apachePort,
                 connect,
-                brokerConfig(1, second, certificate, trust),
+                brokerConfig(1, apachePort, certificate, trust),
                 JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-      String bootstrap = "--bootstrap-server 127.0.0.1:" + first;
+      String bootstrap = "--bootstrap-server 127.0.0.1:" + castellanPort;
       run(
           tools,
           ApacheCliTool.TOPICS,
@@ -130,7 +130,7 @@ class SaslSslMixedClusterTest {
                   tools,
                   ApacheCliTool.CONSOLE_CONSUMER,
                   "--bootstrap-server 127.0.0.1:"
-                      + second
+                      + apachePort
                       + " --topic t --from-beginning --max-messages 3 --timeout-ms 20000")
               .out();
       assertEquals(

@@ -80,9 +80,11 @@ class SchemaRegistryPatternTest {
       for (int writer = 0; writer < writers.size(); writer++) {
         entries(writer).forEach(entry -> mergeEntry(written, entry.substring("entered ".length())));
       }
-      int all = written.values().stream().max(Integer::compare).orElse(0);
+      int highestNumber = written.values().stream().max(Integer::compare).orElse(0);
       Await.until(
-          "most entries to be compacted", TIMEOUT, () -> stored(testClient).size() < all / 2);
+          "most entries to be compacted",
+          TIMEOUT,
+          () -> stored(testClient).size() < highestNumber / 2);
       Map<String, Integer> stored = new HashMap<>();
       stored(testClient).forEach(entry -> mergeEntry(stored, entry));
       written.forEach(

@@ -72,12 +72,12 @@ final class SimulatedGroupMembers implements AutoCloseable {
   }
 
   private void run(List<Member> members) {
-    try (RawKafkaConnection session = new RawKafkaConnection(port)) {
+    try (RawKafkaConnection connection = new RawKafkaConnection(port)) {
       while (!closed) {
         long nextNanos = Long.MAX_VALUE;
         for (Member member : members) {
           if (member.nextNanos <= System.nanoTime()) {
-            member.heartbeat(session);
+            member.heartbeat(connection);
           }
           nextNanos = Math.min(nextNanos, member.nextNanos);
         }
@@ -100,13 +100,13 @@ final class SimulatedGroupMembers implements AutoCloseable {
       this.id = id;
     }
 
-    void heartbeat(RawKafkaConnection session) throws IOException {
+    void heartbeat(RawKafkaConnection connection) throws IOException {
       List<ConsumerGroupHeartbeat.Request.TopicPartitions> owned = new ArrayList<>();
       ownedPartitions.forEach(
           (id, partitions) ->
               owned.add(new ConsumerGroupHeartbeat.Request.TopicPartitions(id, partitions)));
       ConsumerGroupHeartbeat.Response response =
-          session.sendAndReceive(
+          connection.sendAndReceive(
               ApiKey.CONSUMER_GROUP_HEARTBEAT,
               1,
               new ConsumerGroupHeartbeat.Request(

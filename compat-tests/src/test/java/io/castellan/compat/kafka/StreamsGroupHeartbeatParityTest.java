@@ -46,12 +46,14 @@ class StreamsGroupHeartbeatParityTest {
   }
 
   private static String runScenarios(ZkAndBrokerProcesses servers) throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
-      ConsumerGroupHeartbeatParityTest.createTopic(session, "text", 2);
-      ConsumerGroupHeartbeatParityTest.createTopic(session, "more", 3);
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      ConsumerGroupHeartbeatParityTest.createTopic(connection, "text", 2);
+      ConsumerGroupHeartbeatParityTest.createTopic(connection, "more", 3);
       Await.until(
-          "a coordinator", TIMEOUT, () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(session));
-      StreamsHeartbeatRecorder recorder = new StreamsHeartbeatRecorder(session);
+          "a coordinator",
+          TIMEOUT,
+          () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(connection));
+      StreamsHeartbeatRecorder recorder = new StreamsHeartbeatRecorder(connection);
       List.of("none", "f", "g", "s", "x", "u").forEach(recorder::awaitCoordinator);
       invalidRequests(recorder);
       invalidSourceTopics(recorder);

@@ -19,11 +19,11 @@ final class StreamsHeartbeatRecorder {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int TIMEOUT_MS = 300_000;
 
-  private final RawKafkaConnection session;
+  private final RawKafkaConnection connection;
   private final StringBuilder transcript = new StringBuilder();
 
-  StreamsHeartbeatRecorder(RawKafkaConnection session) {
-    this.session = session;
+  StreamsHeartbeatRecorder(RawKafkaConnection connection) {
+    this.connection = connection;
   }
 
   /** The fields of a heartbeat. A null or -1 field means unchanged. */
@@ -75,11 +75,12 @@ final class StreamsHeartbeatRecorder {
       for (String task : tasks) {
         List<String> parts = List.of(task.split("_", 2));
         bySubtopology
-            .computeIfAbsent(parts.get(0), part -> new ArrayList<>())
+            .computeIfAbsent(parts.get(0), subtopology -> new ArrayList<>())
             .add(Integer.valueOf(parts.get(1)));
       }
       List<Request.TaskIds> ids = new ArrayList<>();
-      bySubtopology.forEach((part, partitions) -> ids.add(new Request.TaskIds(part, partitions)));
+      bySubtopology.forEach(
+          (subtopology, partitions) -> ids.add(new Request.TaskIds(subtopology, partitions)));
       return new Member(
           group, id, epoch, instanceId, timeoutMs, topology, ids, processId, shutdownApplication);
     }
@@ -131,7 +132,7 @@ final class StreamsHeartbeatRecorder {
     boolean reportsTasks = member.owned != null;
     try {
       Response response =
-          session.sendAndReceive(
+          connection.sendAndReceive(
               ApiKey.STREAMS_GROUP_HEARTBEAT,
               1,
               new Request(
@@ -165,7 +166,9 @@ final class StreamsHeartbeatRecorder {
   /** Returns the number of active tasks in the response, or -1 if the assignment is unchanged. */
   static int activeCount(Response response) {
     List<Response.TaskIds> tasks = response.activeTasks();
-    return tasks == null ? -1 : tasks.stream().mapToInt(part -> part.partitions().size()).sum();
+    return tasks == null
+        ? -1
+        : tasks.stream().mapToInt(taskIds -> taskIds.partitions().size()).sum();
   }
 
   private void record(String label, Response response) {

@@ -170,7 +170,7 @@ class TransactionErrorsParityTest {
                     FIND_COORDINATOR,
                     1,
                     out -> {
-                      putString(out, type(kind));
+                      putString(out, coordinatorKey(kind));
                       out.put(kind);
                     })
                 .getShort(4)
@@ -180,7 +180,7 @@ class TransactionErrorsParityTest {
       }
     }
 
-    private static String type(byte kind) {
+    private static String coordinatorKey(byte kind) {
       return kind == 0 ? "g" : "x";
     }
 

@@ -72,21 +72,21 @@ class TransactionToolsParityTest {
     KafkaCliTranscriptRecorder.compare(
         release,
         PAIRS,
-        session -> {
-          String listed = session.runSorted(ApacheCliTool.TRANSACTIONS, "list").out();
+        recorder -> {
+          String listed = recorder.runSorted(ApacheCliTool.TRANSACTIONS, "list").out();
           assertTrue(listed.contains("Ongoing"), listed);
           for (String outcome : List.of("open", "committed", "aborted", "nobody")) {
-            session.run(
+            recorder.run(
                 ApacheCliTool.TRANSACTIONS,
                 "describe --transactional-id to-be-" + outcome,
                 TOKENS_EXCEPT_TIMESTAMPS_AND_DURATIONS);
           }
-          session.run(
+          recorder.run(
               ApacheCliTool.TRANSACTIONS,
               "describe-producers --topic t --partition 0",
               TOKENS_EXCEPT_TIMESTAMPS);
-          session.run(ApacheCliTool.TRANSACTIONS, "find-hanging --broker-id 0");
-          session.run(
+          recorder.run(ApacheCliTool.TRANSACTIONS, "find-hanging --broker-id 0");
+          recorder.run(
               ApacheCliTool.TRANSACTIONS, "abort --topic t --partition 0 --start-offset 99");
         });
   }
@@ -98,7 +98,7 @@ class TransactionToolsParityTest {
     KafkaCliTranscriptRecorder.compare(
         release,
         PAIRS,
-        session -> assertEquals(0, session.run(ApacheCliTool.FEATURES, describe).exitCode()));
+        recorder -> assertEquals(0, recorder.run(ApacheCliTool.FEATURES, describe).exitCode()));
   }
 
   /**

@@ -91,16 +91,16 @@ class TransactionV2ParityTest {
   }
 
   private static String runScenario(ZkAndBrokerProcesses servers) throws IOException {
-    try (RawKafkaConnection session = new RawKafkaConnection(servers.kafkaPort())) {
-      ConsumerGroupHeartbeatParityTest.createTopic(session, "t", 2);
-      Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(session));
-      return String.join("\n", new TransactionScenario(session).run());
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      ConsumerGroupHeartbeatParityTest.createTopic(connection, "t", 2);
+      Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(connection));
+      return String.join("\n", new TransactionScenario(connection).run());
     }
   }
 
-  private static boolean hasCoordinator(RawKafkaConnection session) throws IOException {
+  private static boolean hasCoordinator(RawKafkaConnection connection) throws IOException {
     FindCoordinator.Response found =
-        session.sendAndReceive(
+        connection.sendAndReceive(
             ApiKey.FIND_COORDINATOR,
             4,
             new FindCoordinator.Request("", (byte) 1, List.of(TRANSACTIONAL_ID)),
@@ -109,12 +109,12 @@ class TransactionV2ParityTest {
   }
 
   private static final class TransactionScenario {
-    private final RawKafkaConnection session;
+    private final RawKafkaConnection connection;
     private final List<String> transcript = new ArrayList<>();
     private long producerId;
 
-    TransactionScenario(RawKafkaConnection session) {
-      this.session = session;
+    TransactionScenario(RawKafkaConnection connection) {
+      this.connection = connection;
     }
 
     List<String> run() throws IOException {
@@ -147,7 +147,7 @@ class TransactionV2ParityTest {
     private <R extends Record> R sendAndReceive(
         ApiKey api, int version, Record request, Class<R> response) throws IOException {
       return Objects.requireNonNull(
-          session.sendAndReceive(api, version, request, response), api::displayName);
+          connection.sendAndReceive(api, version, request, response), api::displayName);
     }
 
     /**

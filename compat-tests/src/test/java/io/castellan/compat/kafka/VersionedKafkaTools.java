@@ -100,12 +100,12 @@ final class VersionedKafkaTools {
     return !release.isAtLeast(0, 10) || release == ApacheRelease.KAFKA_0_10_0_1;
   }
 
-  private CliToolResult runConsoleConsumer(CommandLine arguments, String group, String... more) {
+  private CliToolResult runConsoleConsumer(CommandLine arguments, String group, String... extra) {
     if (release.isAtLeast(1, 0)) {
       return run(ApacheCliTool.CONSOLE_CONSUMER, arguments.and("--group", group));
     }
     List<String> lines = new ArrayList<>(List.of("group.id=" + group));
-    lines.addAll(List.of(more));
+    lines.addAll(List.of(extra));
     Path config = writeConfigFile(lines);
     CliToolResult run =
         run(ApacheCliTool.CONSOLE_CONSUMER, arguments.and("--consumer.config", config.toString()));
@@ -208,8 +208,8 @@ final class VersionedKafkaTools {
 
   /** A mutable list of command-line arguments. */
   private record CommandLine(List<String> list) {
-    CommandLine and(String... more) {
-      list.addAll(List.of(more));
+    CommandLine and(String... extra) {
+      list.addAll(List.of(extra));
       return this;
     }
 

@@ -62,25 +62,25 @@ class ZooKeeperQuorumLossTest {
             IntStream.range(0, BROKERS).mapToObj(id -> layout.start(cluster, id)).toList();
         cluster.createFullyReplicatedTopic("t", PARTITIONS);
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        try (VerifyingProducers records =
+        try (VerifyingProducers producers =
                 new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS);
             VerifyingConsumer reader =
                 new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS)) {
-          records.awaitMore(100);
+          producers.awaitMore(100);
           List<Integer> majority = majority(ensemble);
           majority.forEach(ensemble::kill);
-          awaitRecordsFor(OUTAGE, records);
+          awaitRecordsFor(OUTAGE, producers);
           layout.start(ensemble, majority);
           assertClusterHealthy(cluster, ensemble, "killed");
 
           List<ServerProcess> paused = majority(ensemble).stream().map(ensemble::server).toList();
           paused.forEach(ServerProcess::pause);
-          awaitRecordsFor(OUTAGE, records);
+          awaitRecordsFor(OUTAGE, producers);
           paused.forEach(ServerProcess::resume);
           assertClusterHealthy(cluster, ensemble, "stopped");
 
-          records.awaitMore(100);
-          reader.stopAndVerify(records.stopAndVerify());
+          producers.awaitMore(100);
+          reader.stopAndVerify(producers.stopAndVerify());
         }
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
         brokers.forEach(ServerProcess::stop); // fails if a broker has already exited
@@ -98,10 +98,10 @@ class ZooKeeperQuorumLossTest {
   }
 
   /** Asserts that records keep being acknowledged for the given time. */
-  private static void awaitRecordsFor(Duration time, VerifyingProducers records) {
+  private static void awaitRecordsFor(Duration time, VerifyingProducers producers) {
     long deadlineNanos = System.nanoTime() + time.toNanos();
     while (System.nanoTime() < deadlineNanos) {
-      records.awaitMore(10);
+      producers.awaitMore(10);
     }
   }
 

@@ -56,11 +56,11 @@ class CuratorRecipesTest {
         "nodes",
         "discovery"
       })
-  void curatorRecipeSuitePassesAgainstCastellan(String kind) {
+  void curatorRecipeSuitePassesAgainstCastellan(String suite) {
     CliToolResult run =
         CLIENT.run(
             CuratorRecipeRunner.class.getName(),
-            List.of("127.0.0.1:" + PORT, kind),
+            List.of("127.0.0.1:" + PORT, suite),
             List.of(),
             false);
     assertEquals(0, run.exitCode(), () -> run.out() + run.err());

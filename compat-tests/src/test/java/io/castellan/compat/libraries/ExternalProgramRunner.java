@@ -33,8 +33,8 @@ public final class ExternalProgramRunner {
    * @param missingMessage a message that names the dependency and how to install it
    */
   public static boolean checkInstalled(boolean installed, String missingMessage) {
-    boolean all = System.getProperty("castellan.libraries", "").equals("all");
-    assertTrue(installed || !all, missingMessage);
+    boolean requireAll = System.getProperty("castellan.libraries", "").equals("all");
+    assertTrue(installed || !requireAll, missingMessage);
     return installed;
   }
 
@@ -53,8 +53,8 @@ public final class ExternalProgramRunner {
 
   static String nodeLibrary(String name) throws Exception {
     ProgramResult root = run(List.of("npm", "root", "-g"));
-    for (String place : new String[] {root.lastLine(), "/usr/share/nodejs"}) {
-      Path library = Path.of(place, name);
+    for (String modulesDirectory : new String[] {root.lastLine(), "/usr/share/nodejs"}) {
+      Path library = Path.of(modulesDirectory, name);
       if (Files.isDirectory(library)) {
         return library.toString();
       }

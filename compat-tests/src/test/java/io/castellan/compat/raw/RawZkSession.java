@@ -92,9 +92,9 @@ public final class RawZkSession implements AutoCloseable {
       response.getInt();
       response.getInt();
       long id = response.getLong();
-      byte[] secret = new byte[response.getInt()];
-      response.get(secret);
-      return new RawZkSession(socket, in, id, secret);
+      byte[] sessionPassword = new byte[response.getInt()];
+      response.get(sessionPassword);
+      return new RawZkSession(socket, in, id, sessionPassword);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -106,24 +106,28 @@ public final class RawZkSession implements AutoCloseable {
   }
 
   /** Calls {@link #exchange(List)} with the given requests. */
-  public ExchangeResult exchange(RawZkRequest... ops) {
-    return exchange(List.of(ops));
+  public ExchangeResult exchange(RawZkRequest... requests) {
+    return exchange(List.of(requests));
   }
 
   /**
    * Pipelines the requests and returns their responses. After the last response it sends a ping,
    * whose response shows that no other frames are pending.
    */
-  public ExchangeResult exchange(List<RawZkRequest> ops) {
+  public ExchangeResult exchange(List<RawZkRequest> requests) {
     RawJuteBuilder frames = new RawJuteBuilder();
     Map<Integer, Deque<String>> layouts = new HashMap<>();
-    for (RawZkRequest op : ops) {
-      int xid = op.xid() == RawZkRequest.NEXT_XID ? ++lastXid : op.xid();
-      layouts.computeIfAbsent(xid, key -> new ArrayDeque<>()).add(op.layout());
+    for (RawZkRequest request : requests) {
+      int xid = request.xid() == RawZkRequest.NEXT_XID ? ++lastXid : request.xid();
+      layouts.computeIfAbsent(xid, key -> new ArrayDeque<>()).add(request.layout());
       frames.writeBuffer(
-          new RawJuteBuilder().writeInt(xid).writeInt(op.type()).writeRaw(op.body()).bytes());
+          new RawJuteBuilder()
+              .writeInt(xid)
+              .writeInt(request.type())
+              .writeRaw(request.body())
+              .bytes());
     }
-    return sendAndReceive(frames.bytes(), layouts, ops.size());
+    return sendAndReceive(frames.bytes(), layouts, requests.size());
   }
 
   /** Sends a frame of arbitrary bytes, which need not be a valid request. */

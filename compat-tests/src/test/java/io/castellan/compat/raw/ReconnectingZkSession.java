@@ -72,8 +72,8 @@ public final class ReconnectingZkSession implements AutoCloseable {
     response.getInt();
     response.getInt();
     long grantedId = response.getLong();
-    byte[] secret = new byte[response.getInt()];
-    response.get(secret);
+    byte[] sessionPassword = new byte[response.getInt()];
+    response.get(sessionPassword);
     if (grantedId == 0) {
       id = 0;
       password = new byte[PASSWORD_BYTES];
@@ -81,7 +81,7 @@ public final class ReconnectingZkSession implements AutoCloseable {
       throw new IOException("The session has expired");
     }
     id = grantedId;
-    password = secret;
+    password = sessionPassword;
   }
 
   public boolean isConnected() {
@@ -98,18 +98,18 @@ public final class ReconnectingZkSession implements AutoCloseable {
    *
    * @throws IOException if no response arrives, in which case the connection is closed
    */
-  public RawZkResponse call(RawZkRequest op) throws IOException {
+  public RawZkResponse call(RawZkRequest request) throws IOException {
     Socket open = socket;
     DataInputStream responses = in;
     if (open == null || responses == null) {
       throw new IOException("Not connected");
     }
     try {
-      int xid = op.xid() == RawZkRequest.NEXT_XID ? ++lastXid : op.xid();
+      int xid = request.xid() == RawZkRequest.NEXT_XID ? ++lastXid : request.xid();
       RawJuteBuilder frame =
-          new RawJuteBuilder().writeInt(xid).writeInt(op.type()).writeRaw(op.body());
+          new RawJuteBuilder().writeInt(xid).writeInt(request.type()).writeRaw(request.body());
       open.getOutputStream().write(new RawJuteBuilder().writeBuffer(frame.bytes()).bytes());
-      RawZkResponse response = RawZkResponse.read(readFrame(responses), op.layout(), id);
+      RawZkResponse response = RawZkResponse.read(readFrame(responses), request.layout(), id);
       if (response.xid() != xid) {
         throw new IllegalStateException(
             "Response has unexpected xid " + response.xid() + " (expected: " + xid + ")");

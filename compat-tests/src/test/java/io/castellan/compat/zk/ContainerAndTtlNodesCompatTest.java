@@ -31,7 +31,8 @@ class ContainerAndTtlNodesCompatTest {
     "for a while, -Dznode.container.maxNeverUsedIntervalMs=1, ''",
     "for ever, -Dznode.container.maxPerMinute=6000, emulate353TTLNodes=true"
   })
-  void deletesEmptyContainersAndExpiredTtlNodesLikeApache(String unused, String flag, String line) {
+  void deletesEmptyContainersAndExpiredTtlNodesLikeApache(
+      String neverUsedRetention, String flag, String line) {
     List<String> lines = new ArrayList<>(List.of("extendedTypesEnabled=true"));
     if (!line.isEmpty()) {
       lines.add(line);
@@ -40,15 +41,15 @@ class ContainerAndTtlNodesCompatTest {
     try (ApacheAndCastellanZkServers servers =
         new ApacheAndCastellanZkServers("containers", directory -> {}, lines, flags)) {
       ApacheAndCastellanZkServers.ResultPair<List<String>> both =
-          servers.onBoth(port -> observeDeletions(port, unused));
+          servers.onBoth(port -> observeDeletions(port, neverUsedRetention));
       assertEquals(String.join("\n", both.apache()), String.join("\n", both.castellan()));
     }
   }
 
-  private static List<String> observeDeletions(int port, String unused) {
+  private static List<String> observeDeletions(int port, String neverUsedRetention) {
     List<String> expectedDeletions =
         new ArrayList<>(List.of("/used", "/emptied", "/outer/inner", "/outer", "/brief", "/late"));
-    if (unused.equals("for a while")) {
+    if (neverUsedRetention.equals("for a while")) {
       expectedDeletions.add("/unused");
     }
     try (RawZkSession session = RawZkSession.open(port);

@@ -74,68 +74,68 @@ class MixedEnsembleTest {
   @MethodSource("releases")
   void mixedEnsembleLosesNoWriteWhileEachRoleIsKilled(
       ApacheRelease release, @TempDir Path directory) throws IOException {
-    try (ZkEnsembleProcesses members =
+    try (ZkEnsembleProcesses ensemble =
         new ZkEnsembleProcesses(directory, 3, 1, "preAllocSize=1024")) {
-      members.start(of(1, null, 2, release));
-      members.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
-      members.start(of(3, null, 4, null));
-      members.awaitLeader(2);
+      ensemble.start(releasesById(1, null, 2, release));
+      ensemble.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
+      ensemble.start(releasesById(3, null, 4, null));
+      ensemble.awaitLeader(2);
       try (ZkConsistencyWorkload load =
-          new ZkConsistencyWorkload(members.ports(), CLIENTS, PAUSE_MICROS)) {
+          new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, PAUSE_MICROS)) {
         load.awaitProgress(50);
-        restart(members, load, 1, null, 50); // restart a Castellan follower
+        restart(ensemble, load, 1, null, 50); // restart a Castellan follower
         // restart the Castellan observer
-        restart(members, load, 4, null, BEYOND_COMMITTED_LOG);
-        members.kill(2);
+        restart(ensemble, load, 4, null, BEYOND_COMMITTED_LOG);
+        ensemble.kill(2);
         // the Castellan server with the longer log becomes the leader
-        int leader = members.awaitLeader();
+        int leader = ensemble.awaitLeader();
         load.awaitProgress(50);
-        members.start(2, release);
-        members.awaitLeader(leader);
+        ensemble.start(2, release);
+        ensemble.awaitLeader(leader);
         // restart the Apache ZooKeeper server, which is now a follower
-        restart(members, load, 2, release, BEYOND_COMMITTED_LOG);
-        assertMalformedRequestsFailOnlyTheirClient(members.port(2));
-        long diffs = members.metric(leader, "zk_diff_count");
-        long snapshots = members.metric(leader, "zk_snap_count");
-        members.kill(4);
+        restart(ensemble, load, 2, release, BEYOND_COMMITTED_LOG);
+        assertMalformedRequestsFailOnlyTheirClient(ensemble.port(2));
+        long diffs = ensemble.metric(leader, "zk_diff_count");
+        long snapshots = ensemble.metric(leader, "zk_snap_count");
+        ensemble.kill(4);
         load.awaitProgress(50);
-        members.deleteData(4);
+        ensemble.deleteData(4);
         // replace the observer with an Apache ZooKeeper server that has no data
-        members.start(4, release);
-        members.awaitLeader(leader);
+        ensemble.start(4, release);
+        ensemble.awaitLeader(leader);
         assertTrue(diffs >= 2, diffs + " DIFF syncs, too few");
-        assertTrue(members.metric(leader, "zk_snap_count") > snapshots);
+        assertTrue(ensemble.metric(leader, "zk_snap_count") > snapshots);
         load.awaitProgress(50);
         load.stop();
         load.check();
         assertEquals(0, load.expirations());
       }
-      assertSameTrees(members, release);
+      assertSameTrees(ensemble, release);
       if (release.isAtLeast(3, 6)) {
         Await.until(
             "a digest at a zxid common to all servers",
             TIMEOUT,
-            () -> TreeDigestComparer.agree(members.ports()));
+            () -> TreeDigestComparer.agree(ensemble.ports()));
       }
-      assertTruncWorksInBothDirections(members, release);
-      assertSameTrees(members, release);
+      assertTruncWorksInBothDirections(ensemble, release);
+      assertSameTrees(ensemble, release);
       for (int id : List.of(1, 3)) {
         assertFalse(
-            hasLogLine(members, id, "Digest mismatch with the leader"),
+            hasLogLine(ensemble, id, "Digest mismatch with the leader"),
             "Castellan's digests must match Apache ZooKeeper's");
       }
     }
   }
 
   private static void restart(
-      ZkEnsembleProcesses members,
+      ZkEnsembleProcesses ensemble,
       ZkConsistencyWorkload load,
       int id,
       @Nullable ApacheRelease release,
       int missed) {
-    members.kill(id);
+    ensemble.kill(id);
     load.awaitProgress(missed);
-    members.start(id, release);
+    ensemble.start(id, release);
     load.awaitProgress(20);
   }
 
@@ -163,42 +163,42 @@ class MixedEnsembleTest {
    * until each implementation has truncated the other.
    */
   private static void assertTruncWorksInBothDirections(
-      ZkEnsembleProcesses members, ApacheRelease release) throws IOException {
+      ZkEnsembleProcesses ensemble, ApacheRelease release) throws IOException {
     boolean castellanTruncated = false;
     boolean apacheTruncated = false;
     for (int round = 0; !castellanTruncated || !apacheTruncated; round++) {
-      int leader = members.awaitLeader();
-      logUncommittedWrite(members, leader, "/in-vain-" + round);
-      int next = members.awaitLeader();
-      members.start(leader, leader == 2 ? release : null);
-      members.awaitLeader(next);
-      assertFalse(members.tree(leader).contains("in-vain"));
+      int leader = ensemble.awaitLeader();
+      logUncommittedWrite(ensemble, leader, "/in-vain-" + round);
+      int next = ensemble.awaitLeader();
+      ensemble.start(leader, leader == 2 ? release : null);
+      ensemble.awaitLeader(next);
+      assertFalse(ensemble.tree(leader).contains("in-vain"));
       castellanTruncated |=
-          next == 2 && hasLogLine(members, leader, "Truncating the transaction log on TRUNC");
-      apacheTruncated |= leader == 2 && hasLogLine(members, next, "Sending TRUNC to ");
+          next == 2 && hasLogLine(ensemble, leader, "Truncating the transaction log on TRUNC");
+      apacheTruncated |= leader == 2 && hasLogLine(ensemble, next, "Sending TRUNC to ");
       assertTrue(
           round < MAX_ROUNDS,
           "TRUNC received by Castellan: " + castellanTruncated + ", by Apache: " + apacheTruncated);
     }
   }
 
-  private static boolean hasLogLine(ZkEnsembleProcesses members, int id, String result) {
-    return members.server(id).output().contains(result);
+  private static boolean hasLogLine(ZkEnsembleProcesses ensemble, int id, String text) {
+    return ensemble.server(id).output().contains(text);
   }
 
-  private static void logUncommittedWrite(ZkEnsembleProcesses members, int leader, String path)
+  private static void logUncommittedWrite(ZkEnsembleProcesses ensemble, int leader, String path)
       throws IOException {
     try (ReconnectingZkSession session = new ReconnectingZkSession((int) TIMEOUT.toMillis())) {
-      session.connect(members.port(leader));
-      members.quorumProxy(leader).dropAllTraffic();
+      session.connect(ensemble.port(leader));
+      ensemble.quorumProxy(leader).dropAllTraffic();
       CompletableFuture<Boolean> responded =
           CompletableFuture.supplyAsync(
               () -> getsResponse(session, RawZkRequestFactory.create(path, "")));
-      Await.until(path + " to be logged", TIMEOUT, () -> members.hasLogged(leader, path));
-      members.kill(leader);
+      Await.until(path + " to be logged", TIMEOUT, () -> ensemble.hasLogged(leader, path));
+      ensemble.kill(leader);
       assertFalse(responded.join());
     }
-    members.quorumProxy(leader).restore();
+    ensemble.quorumProxy(leader).restore();
   }
 
   private static boolean getsResponse(ReconnectingZkSession session, RawZkRequest op) {
@@ -210,25 +210,26 @@ class MixedEnsembleTest {
     }
   }
 
-  private static Map<Integer, @Nullable ApacheRelease> of(int id, @Nullable ApacheRelease release) {
+  private static Map<Integer, @Nullable ApacheRelease> releasesById(
+      int id, @Nullable ApacheRelease release) {
     Map<Integer, @Nullable ApacheRelease> servers = new HashMap<>();
     servers.put(id, release);
     return servers;
   }
 
-  private static Map<Integer, @Nullable ApacheRelease> of(
+  private static Map<Integer, @Nullable ApacheRelease> releasesById(
       int id, @Nullable ApacheRelease release, int other, @Nullable ApacheRelease otherRelease) {
-    Map<Integer, @Nullable ApacheRelease> servers = of(id, release);
+    Map<Integer, @Nullable ApacheRelease> servers = releasesById(id, release);
     servers.put(other, otherRelease);
     return servers;
   }
 
   /** Compares the client-visible contents of all servers. */
-  private static void assertSameTrees(ZkEnsembleProcesses members, ApacheRelease release) {
+  private static void assertSameTrees(ZkEnsembleProcesses ensemble, ApacheRelease release) {
     Map<Integer, String> dumps = new TreeMap<>();
     for (int id = 1; id <= 4; id++) {
-      int port = members.port(id);
-      members.tree(id); // syncs the server with the leader
+      int port = ensemble.port(id);
+      ensemble.tree(id); // syncs the server with the leader
       CliToolResult run =
           CLIENT.run(
               PrintZnodeSubtree.class.getName(),
@@ -236,7 +237,7 @@ class MixedEnsembleTest {
               List.of(),
               false);
       assertEquals(0, run.exitCode(), run::err);
-      dumps.put(id, common(run.out(), release));
+      dumps.put(id, withoutConfigZnode(run.out(), release));
     }
     dumps.forEach((id, dump) -> assertEquals(dumps.get(1), dump, "server " + id));
   }
@@ -245,7 +246,7 @@ class MixedEnsembleTest {
    * Removes the config znode, which each server creates at its own time. For 3.4, which lacks it,
    * also removes its parent.
    */
-  private static String common(String dump, ApacheRelease release) {
+  private static String withoutConfigZnode(String dump, ApacheRelease release) {
     return dump.lines()
         .filter(line -> !line.startsWith("/zookeeper/config "))
         .filter(line -> release.isAtLeast(3, 5) || !line.startsWith("/zookeeper "))

@@ -37,25 +37,25 @@ class ObserverMasterCompatTest {
   @ValueSource(booleans = {true, false})
   void observerSyncsThroughObserverMasterOfOtherImplementation(
       boolean castellanObserves, @TempDir Path directory) throws IOException {
-    try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory, 3, 1)) {
-      members.startCastellan(2, 3);
-      members.awaitLeader(3);
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 1)) {
+      ensemble.startCastellan(2, 3);
+      ensemble.awaitLeader(3);
       // All servers share one address, so only one can bind the observer master port.
-      members.configure(List.of("observerMasterPort=" + PortAllocator.free()));
-      members.start(MASTER, castellanObserves ? ApacheRelease.ZOOKEEPER_3_9_6 : null);
-      members.awaitLeader(3);
-      members.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
+      ensemble.configure(List.of("observerMasterPort=" + PortAllocator.free()));
+      ensemble.start(MASTER, castellanObserves ? ApacheRelease.ZOOKEEPER_3_9_6 : null);
+      ensemble.awaitLeader(3);
+      ensemble.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
       Await.until(
           "the observer to sync",
           TIMEOUT,
-          () -> members.metric(MASTER, "zk_synced_observers") == 1);
-      assertEquals(0, members.metric(3, "zk_synced_observers"));
-      List<Integer> port = List.of(members.port(OBSERVER));
+          () -> ensemble.metric(MASTER, "zk_synced_observers") == 1);
+      assertEquals(0, ensemble.metric(3, "zk_synced_observers"));
+      List<Integer> port = List.of(ensemble.port(OBSERVER));
       try (ZkConsistencyWorkload load = new ZkConsistencyWorkload(port, CLIENTS, 0)) {
         load.awaitProgress(PROGRESS);
-        members.kill(OBSERVER);
-        members.write(2, "/missed-", PROGRESS);
-        members.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
+        ensemble.kill(OBSERVER);
+        ensemble.write(2, "/missed-", PROGRESS);
+        ensemble.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
         load.awaitProgress(PROGRESS);
         load.stop();
         load.check(); // sessions may have expired while their only server was down
@@ -63,8 +63,8 @@ class ObserverMasterCompatTest {
       Await.until(
           "a digest at a zxid common to all servers",
           TIMEOUT,
-          () -> TreeDigestComparer.agree(members.ports()));
-      assertTrue(members.tree(OBSERVER).contains("missed-" + (PROGRESS - 1)));
+          () -> TreeDigestComparer.agree(ensemble.ports()));
+      assertTrue(ensemble.tree(OBSERVER).contains("missed-" + (PROGRESS - 1)));
     }
   }
 }

@@ -108,10 +108,10 @@ final class PartitionableEnsemble implements AutoCloseable {
    * Cuts the network between the given servers and the rest of the ensemble. The given servers can
    * still reach each other.
    */
-  void isolate(List<Integer> island) {
+  void isolate(List<Integer> isolatedServers) {
     proxies.forEach(
         (ends, linkProxies) -> {
-          if (island.contains(ends.get(0)) != island.contains(ends.get(1))) {
+          if (isolatedServers.contains(ends.get(0)) != isolatedServers.contains(ends.get(1))) {
             linkProxies.forEach(BlackholeProxy::dropAllTraffic);
           }
         });

@@ -90,21 +90,21 @@ class QuorumMBeansCompatTest {
   private static void collect(
       Path directory, int apacheId, MonitoringOutput apache, MonitoringOutput castellan)
       throws Exception {
-    try (ZkEnsembleProcesses members =
+    try (ZkEnsembleProcesses ensemble =
         new ZkEnsembleProcesses(
             directory, 2, 1, "admin.enableServer=true", "admin.serverAddress=127.0.0.1")) {
-      Map<Integer, @Nullable ApacheRelease> both = new HashMap<>();
-      both.put(1, apacheId == 1 ? APACHE_RELEASE : null);
-      both.put(2, apacheId == 2 ? APACHE_RELEASE : null);
-      both.put(3, null);
-      members.start(both);
-      members.awaitLeader(2);
-      members.write(1, "/written-", 1);
+      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
+      releases.put(1, apacheId == 1 ? APACHE_RELEASE : null);
+      releases.put(2, apacheId == 2 ? APACHE_RELEASE : null);
+      releases.put(3, null);
+      ensemble.start(releases);
+      ensemble.awaitLeader(2);
+      ensemble.write(1, "/written-", 1);
       for (int id = 1; id <= 2; id++) {
         MonitoringOutput output = id == apacheId ? apache : castellan;
-        String mode = members.mode(id);
+        String mode = ensemble.mode(id);
         try (JmxClient view =
-            JmxClient.attach(members.server(id).pid(), "org.apache.ZooKeeperService:*")) {
+            JmxClient.attach(ensemble.server(id).pid(), "org.apache.ZooKeeperService:*")) {
           String last = mode.equals("leader") ? "Learner_Connections" : "name1=replica." + id + "/";
           Await.until(
               "the quorum MBeans to be registered",
@@ -112,8 +112,8 @@ class QuorumMBeansCompatTest {
               () -> view.describe().keySet().stream().anyMatch(key -> key.contains(last)));
           output.beans.put(mode, names(view));
         }
-        output.summaries.put(mode, summary(members.port(id)));
-        output.commands.put(mode, commands(members.adminPort(id)));
+        output.summaries.put(mode, summary(ensemble.port(id)));
+        output.commands.put(mode, commands(ensemble.adminPort(id)));
       }
     }
   }

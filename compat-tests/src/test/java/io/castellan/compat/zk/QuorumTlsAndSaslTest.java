@@ -39,7 +39,7 @@ class QuorumTlsAndSaslTest {
     REQUIRES
   }
 
-  private static List<String> lines(Path directory, UpgradeStep step) {
+  private static List<String> configLines(Path directory, UpgradeStep step) {
     Path pem = directory.resolve("member.pem");
     return List.of(
         "sslQuorum=" + (step != UpgradeStep.UNDERSTANDS),
@@ -53,10 +53,10 @@ class QuorumTlsAndSaslTest {
         "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory");
   }
 
-  private static ZkEnsembleProcesses members(Path directory) throws IOException {
+  private static ZkEnsembleProcesses newEnsemble(Path directory) throws IOException {
     SelfSignedKeyStore.generate(directory, "member").writePem();
-    ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory);
-    members.useJaasFile(
+    ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
+    ensemble.useJaasFile(
         Files.writeString(
             directory.resolve("jaas.conf"),
             """
@@ -68,25 +68,25 @@ class QuorumTlsAndSaslTest {
               username="member" password="secret";
             };
             """));
-    return members;
+    return ensemble;
   }
 
   @Test
   void mixedEnsembleFormsQuorumWithTlsAndSasl(@TempDir Path directory) throws IOException {
-    try (ZkEnsembleProcesses members = members(directory)) {
-      members.configure(lines(directory, UpgradeStep.REQUIRES));
-      Map<Integer, @Nullable ApacheRelease> both = new HashMap<>();
-      both.put(1, null);
-      both.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
-      members.start(both);
-      members.awaitLeader(2);
-      members.write(1, "/apache-leads-", WRITES);
-      members.startCastellan(3);
-      members.awaitLeader(2);
-      members.kill(2);
-      members.awaitLeader(3);
-      members.write(1, "/castellan-leads-", WRITES);
-      assertEquals(sorted(members.tree(1)), sorted(members.tree(3)));
+    try (ZkEnsembleProcesses ensemble = newEnsemble(directory)) {
+      ensemble.configure(configLines(directory, UpgradeStep.REQUIRES));
+      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
+      releases.put(1, null);
+      releases.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
+      ensemble.start(releases);
+      ensemble.awaitLeader(2);
+      ensemble.write(1, "/apache-leads-", WRITES);
+      ensemble.startCastellan(3);
+      ensemble.awaitLeader(2);
+      ensemble.kill(2);
+      ensemble.awaitLeader(3);
+      ensemble.write(1, "/castellan-leads-", WRITES);
+      assertEquals(sorted(ensemble.tree(1)), sorted(ensemble.tree(3)));
     }
   }
 
@@ -97,25 +97,25 @@ class QuorumTlsAndSaslTest {
     releases.put(1, null);
     releases.put(2, ApacheRelease.ZOOKEEPER_3_5_7);
     releases.put(3, ApacheRelease.ZOOKEEPER_3_9_6);
-    try (ZkEnsembleProcesses members = members(directory)) {
-      members.configure(lines(directory, UpgradeStep.UNDERSTANDS));
-      members.start(releases);
-      members.awaitLeader();
-      members.write(1, "/plain-", WRITES);
+    try (ZkEnsembleProcesses ensemble = newEnsemble(directory)) {
+      ensemble.configure(configLines(directory, UpgradeStep.UNDERSTANDS));
+      ensemble.start(releases);
+      ensemble.awaitLeader();
+      ensemble.write(1, "/plain-", WRITES);
       for (UpgradeStep step : new UpgradeStep[] {UpgradeStep.USES, UpgradeStep.REQUIRES}) {
-        members.configure(lines(directory, step));
+        ensemble.configure(configLines(directory, step));
         for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
-          members.kill(id);
+          ensemble.kill(id);
           Map<Integer, @Nullable ApacheRelease> next = new HashMap<>();
           next.put(id, releases.get(id));
-          members.awaitLeader();
-          members.start(next);
-          members.awaitLeader();
-          members.write(id, "/" + step + "-" + id + "-", WRITES);
+          ensemble.awaitLeader();
+          ensemble.start(next);
+          ensemble.awaitLeader();
+          ensemble.write(id, "/" + step + "-" + id + "-", WRITES);
         }
       }
       for (int id = 2; id <= ZkEnsembleProcesses.COUNT; id++) {
-        assertEquals(sorted(members.tree(1)), sorted(members.tree(id)));
+        assertEquals(sorted(ensemble.tree(1)), sorted(ensemble.tree(id)));
       }
     }
   }
@@ -123,31 +123,31 @@ class QuorumTlsAndSaslTest {
   @Test
   @EnabledIf("isFullMatrix")
   void peersAuthenticateWithKerberos(@TempDir Path directory) throws Exception {
-    Map<Integer, @Nullable ApacheRelease> both = new HashMap<>();
-    both.put(1, null);
-    both.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
+    Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
+    releases.put(1, null);
+    releases.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
     try (EmbeddedKdc kdc = new EmbeddedKdc(Files.createDirectory(directory.resolve("kdc")));
-        ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory)) {
+        ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       String login = kdc.createJaasLogin("zkquorum/127.0.0.1");
-      members.useJaasFile(
+      ensemble.useJaasFile(
           Files.writeString(
               directory.resolve("jaas.conf"),
               "QuorumServer { %1$s };%nQuorumLearner { %1$s };%n".formatted(login)),
           kdc.jvmOption());
-      members.configure(
+      ensemble.configure(
           List.of(
               "quorum.auth.enableSasl=true",
               "quorum.auth.learnerRequireSasl=true",
               "quorum.auth.serverRequireSasl=true",
               "quorum.auth.kerberos.servicePrincipal=zkquorum/_HOST"));
-      members.start(both);
-      members.awaitLeader(2);
-      members.write(1, "/apache-leads-", WRITES);
-      members.startCastellan(3);
-      members.awaitLeader(2);
-      members.kill(2);
-      members.awaitLeader(3);
-      members.write(1, "/castellan-leads-", WRITES);
+      ensemble.start(releases);
+      ensemble.awaitLeader(2);
+      ensemble.write(1, "/apache-leads-", WRITES);
+      ensemble.startCastellan(3);
+      ensemble.awaitLeader(2);
+      ensemble.kill(2);
+      ensemble.awaitLeader(3);
+      ensemble.write(1, "/castellan-leads-", WRITES);
     }
   }
 

@@ -101,14 +101,14 @@ class ZkAuthCompatTest {
   }
 
   private static String transcript(ApacheCliToolRunner client, int port) {
-    StringBuilder all = new StringBuilder(calls(client, port));
+    StringBuilder all = new StringBuilder(runScenario(client, port));
     for (String section : List.of("Bob", "Super", "Wrong", "Nobody")) {
-      all.append(calls(client, port, section));
+      all.append(runScenario(client, port, section));
     }
     return all.toString();
   }
 
-  private static String calls(ApacheCliToolRunner client, int port, String... section) {
+  private static String runScenario(ApacheCliToolRunner client, int port, String... section) {
     List<String> arguments =
         new ArrayList<>(List.of("127.0.0.1:" + port, "/" + client.release().id(), jaas.toString()));
     arguments.addAll(List.of(section));

@@ -64,7 +64,7 @@ class ZkDataDirCompatTest {
     }
 
     /** For 3.4, removes the nodes that later releases add or change at startup. */
-    private String common(String tree) {
+    private String withoutVersionSpecificNodes(String tree) {
       return release.isAtLeast(3, 5)
           ? tree
           : tree.lines()
@@ -109,11 +109,17 @@ class ZkDataDirCompatTest {
         () -> CastellanProcessLauncher.zooKeeper(directory, port, lines);
 
     String written = fillAndList(apache, "/first", ZNODES);
-    assertEquals(variant.common(written), variant.common(list(castellan)));
+    assertEquals(
+        variant.withoutVersionSpecificNodes(written),
+        variant.withoutVersionSpecificNodes(list(castellan)));
     String changed = fillAndList(castellan, "/second", ZNODES);
-    assertEquals(variant.common(changed), variant.common(list(apache)));
+    assertEquals(
+        variant.withoutVersionSpecificNodes(changed),
+        variant.withoutVersionSpecificNodes(list(apache)));
     String changedAgain = fillAndList(apache, "/third", ZNODES / 10);
-    assertEquals(variant.common(changedAgain), variant.common(list(castellan)));
+    assertEquals(
+        variant.withoutVersionSpecificNodes(changedAgain),
+        variant.withoutVersionSpecificNodes(list(castellan)));
     assertTrue(changedAgain.lines().count() > 2.1 * ZNODES);
     assertEquals(
         List.of(),

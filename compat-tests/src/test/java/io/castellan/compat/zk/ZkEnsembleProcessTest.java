@@ -33,24 +33,24 @@ class ZkEnsembleProcessTest {
 
   @Test
   void ensembleKeepsServingAfterLeaderIsKilled(@TempDir Path directory) {
-    try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory);
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
         ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      members.startCastellan(1, 2);
-      members.awaitLeader(2);
-      members.startCastellan(3);
-      members.awaitLeader(2);
+      ensemble.startCastellan(1, 2);
+      ensemble.awaitLeader(2);
+      ensemble.startCastellan(3);
+      ensemble.awaitLeader(2);
       for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
-        cli(shell, members.port(id), "create", "/shell-" + id, "data");
+        cli(shell, ensemble.port(id), "create", "/shell-" + id, "data");
       }
-      members.write(3, "/before-", WRITES);
-      members.kill(2);
-      members.awaitLeader(3);
-      members.write(1, "/without-", WRITES);
-      members.startCastellan(2);
-      members.awaitLeader(3);
-      members.write(2, "/after-", WRITES);
-      assertSameTrees(members);
-      CliToolResult list = cli(shell, members.port(2), "ls", "/");
+      ensemble.write(3, "/before-", WRITES);
+      ensemble.kill(2);
+      ensemble.awaitLeader(3);
+      ensemble.write(1, "/without-", WRITES);
+      ensemble.startCastellan(2);
+      ensemble.awaitLeader(3);
+      ensemble.write(2, "/after-", WRITES);
+      assertSameTrees(ensemble);
+      CliToolResult list = cli(shell, ensemble.port(2), "ls", "/");
       assertTrue(list.out().contains("shell-1, shell-2, shell-3"), list::out);
     }
   }
@@ -61,14 +61,14 @@ class ZkEnsembleProcessTest {
    */
   @Test
   void clientSessionSurvivesLeaderKill(@TempDir Path directory) throws Exception {
-    try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory);
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
         ApacheCliToolRunner clients =
             ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
         ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      members.startCastellan(1, 2, 3);
-      int leader = members.awaitLeader();
+      ensemble.startCastellan(1, 2, 3);
+      int leader = ensemble.awaitLeader();
       String connect =
-          members.ports().stream()
+          ensemble.ports().stream()
               .map(port -> "127.0.0.1:" + port)
               .collect(Collectors.joining(","));
       CompletableFuture<CliToolResult> client =
@@ -83,10 +83,10 @@ class ZkEnsembleProcessTest {
       Await.until(
           "the client to create its znodes",
           Duration.ofSeconds(60),
-          () -> members.tree(other).contains("ready") || client.isDone());
-      members.kill(leader);
-      members.awaitLeader();
-      cli(shell, members.port(other), "set", "/watched", "changed");
+          () -> ensemble.tree(other).contains("ready") || client.isDone());
+      ensemble.kill(leader);
+      ensemble.awaitLeader();
+      cli(shell, ensemble.port(other), "set", "/watched", "changed");
       assertEquals("kept", client.get().out().strip(), () -> client.join().toString());
     }
   }
@@ -104,39 +104,39 @@ class ZkEnsembleProcessTest {
   @ParameterizedTest
   @MethodSource("apacheReleases")
   void castellanAndApacheLeadAndFollowEachOther(ApacheRelease release, @TempDir Path directory) {
-    try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory)) {
-      Map<Integer, @Nullable ApacheRelease> first = new HashMap<>();
-      first.put(1, null);
-      first.put(2, release);
-      members.start(first);
-      members.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
-      members.startCastellan(3);
-      members.awaitLeader(2);
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
+      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
+      releases.put(1, null);
+      releases.put(2, release);
+      ensemble.start(releases);
+      ensemble.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
+      ensemble.startCastellan(3);
+      ensemble.awaitLeader(2);
       for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
-        members.write(id, "/apache-leads-" + id + "-", WRITES);
+        ensemble.write(id, "/apache-leads-" + id + "-", WRITES);
       }
-      assertSameTrees(members);
-      members.kill(2);
-      members.awaitLeader(3); // a Castellan server becomes the leader
-      members.write(1, "/castellan-leads-", WRITES);
-      members.start(Map.of(2, release));
-      members.awaitLeader(3);
+      assertSameTrees(ensemble);
+      ensemble.kill(2);
+      ensemble.awaitLeader(3); // a Castellan server becomes the leader
+      ensemble.write(1, "/castellan-leads-", WRITES);
+      ensemble.start(Map.of(2, release));
+      ensemble.awaitLeader(3);
       for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
-        members.write(id, "/apache-follows-" + id + "-", WRITES);
+        ensemble.write(id, "/apache-follows-" + id + "-", WRITES);
       }
-      assertSameTrees(members);
-      members.kill(1); // the quorum now depends on the Apache server's ACKs
-      members.write(3, "/two-are-left-", WRITES);
-      members.startCastellan(1);
-      members.awaitLeader(3);
-      assertSameTrees(members);
+      assertSameTrees(ensemble);
+      ensemble.kill(1); // the quorum now depends on the Apache server's ACKs
+      ensemble.write(3, "/two-are-left-", WRITES);
+      ensemble.startCastellan(1);
+      ensemble.awaitLeader(3);
+      assertSameTrees(ensemble);
     }
   }
 
-  private static void assertSameTrees(ZkEnsembleProcesses members) {
-    String tree = members.tree(1);
+  private static void assertSameTrees(ZkEnsembleProcesses ensemble) {
+    String tree = ensemble.tree(1);
     for (int id = 2; id <= ZkEnsembleProcesses.COUNT; id++) {
-      assertEquals(sorted(tree), sorted(members.tree(id)), "server " + id);
+      assertEquals(sorted(tree), sorted(ensemble.tree(id)), "server " + id);
     }
   }
 

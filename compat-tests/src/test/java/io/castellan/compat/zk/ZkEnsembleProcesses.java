@@ -40,7 +40,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
   private final Path directory;
   private final List<String> lines = new ArrayList<>();
   private List<String> extraConfig = List.of();
-  private List<String> jvm = JavaCommandBuilder.LIGHTWEIGHT_OPTIONS;
+  private List<String> jvmOptions = JavaCommandBuilder.LIGHTWEIGHT_OPTIONS;
   private final List<Integer> clientPorts = new ArrayList<>();
   private final List<Integer> quorumPorts = new ArrayList<>();
   private final List<Integer> electionPorts = new ArrayList<>();
@@ -86,14 +86,14 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
 
   /** Sets the JAAS file and related JVM options for servers started from now on. */
   void useJaasFile(Path jaas, String... options) {
-    jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-    jvm.addAll(List.of(options));
-    jvm.add("-Djava.security.auth.login.config=" + jaas);
+    jvmOptions = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+    jvmOptions.addAll(List.of(options));
+    jvmOptions.add("-Djava.security.auth.login.config=" + jaas);
   }
 
   /** Adds JVM options for servers started from now on. A later option overrides an earlier one. */
   void addJvmOptions(String... options) {
-    jvm = Stream.concat(jvm.stream(), Stream.of(options)).toList();
+    jvmOptions = Stream.concat(jvmOptions.stream(), Stream.of(options)).toList();
   }
 
   int port(int id) {
@@ -173,8 +173,8 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     config.add("admin.serverPort=" + adminPort(id));
     config.addAll(extraConfig);
     return release == null
-        ? CastellanProcessLauncher.zooKeeper(serverDir, port(id), config, jvm)
-        : ApacheServerLauncher.zooKeeper(release, serverDir, port(id), config, jvm);
+        ? CastellanProcessLauncher.zooKeeper(serverDir, port(id), config, jvmOptions)
+        : ApacheServerLauncher.zooKeeper(release, serverDir, port(id), config, jvmOptions);
   }
 
   /** Returns a server's directory. ID 0 is a spare directory for other processes. */

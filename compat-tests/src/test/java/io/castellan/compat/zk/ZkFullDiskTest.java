@@ -45,7 +45,7 @@ class ZkFullDiskTest {
       assertTrue(last.contains("version-2/log.") && last.contains("File too large"), last);
     }
     assertTrue(acknowledged.size() > 1000, () -> acknowledged.size() + " acknowledged");
-    assertEquals(Set.of(), lost(directory, port, acknowledged));
+    assertEquals(Set.of(), findLostPaths(directory, port, acknowledged));
   }
 
   @Test
@@ -62,7 +62,7 @@ class ZkFullDiskTest {
       assertTrue(!output.contains("Castellan is halting"), output);
     }
     assertTrue(acknowledged.size() >= 3000, () -> acknowledged.size() + " acknowledged");
-    assertEquals(Set.of(), lost(directory, port, acknowledged));
+    assertEquals(Set.of(), findLostPaths(directory, port, acknowledged));
   }
 
   /**
@@ -71,16 +71,16 @@ class ZkFullDiskTest {
    */
   @Test
   void ensembleSurvivesLeaderWithFullDisk(@TempDir Path directory) {
-    try (ZkEnsembleProcesses members =
+    try (ZkEnsembleProcesses ensemble =
         new ZkEnsembleProcesses(directory, 3, 0, "preAllocSize=16")) {
-      members.startCastellan(1, 2, 3);
-      int leader = members.awaitLeader();
-      try (ZkConsistencyWorkload load = new ZkConsistencyWorkload(members.ports(), CLIENTS, 0)) {
-        limitFileSize(members.server(leader), 40_000);
-        assertEquals(1, members.server(leader).awaitExit());
+      ensemble.startCastellan(1, 2, 3);
+      int leader = ensemble.awaitLeader();
+      try (ZkConsistencyWorkload load = new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, 0)) {
+        limitFileSize(ensemble.server(leader), 40_000);
+        assertEquals(1, ensemble.server(leader).awaitExit());
         load.awaitProgress(PROGRESS);
-        members.startCastellan(leader); // the new process has no file size limit
-        members.awaitLeader();
+        ensemble.startCastellan(leader); // the new process has no file size limit
+        ensemble.awaitLeader();
         load.awaitProgress(PROGRESS);
         load.stop();
         load.check();
@@ -123,7 +123,7 @@ class ZkFullDiskTest {
     }
   }
 
-  private static Set<String> lost(Path directory, int port, Set<String> acknowledged) {
+  private static Set<String> findLostPaths(Path directory, int port, Set<String> acknowledged) {
     Set<String> lost = new HashSet<>(acknowledged);
     try (ApacheCliToolRunner client =
             ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);

@@ -95,30 +95,32 @@ class ZkHealthCheckCompatTest {
   @Test
   void leaderWithoutQuorumReportsNotServing() throws Exception {
     try (TempWorkspace workspace = new TempWorkspace("health");
-        ZkEnsembleProcesses members =
+        ZkEnsembleProcesses ensemble =
             new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 0, CONFIG)) {
-      Map<Integer, @Nullable ApacheRelease> castellans = new HashMap<>();
-      castellans.put(1, null);
-      castellans.put(2, null);
-      members.start(castellans);
-      members.awaitLeader(2);
+      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
+      releases.put(1, null);
+      releases.put(2, null);
+      ensemble.start(releases);
+      ensemble.awaitLeader(2);
       assertTrue(
-          ReadinessProbe.fourLetterWord(members.port(2), "mntr").contains("zk_synced_followers\t"));
+          ReadinessProbe.fourLetterWord(ensemble.port(2), "mntr")
+              .contains("zk_synced_followers\t"));
       assertFalse(
-          ReadinessProbe.fourLetterWord(members.port(1), "mntr").contains("zk_synced_followers\t"));
-      assertFalse(command(members, 2, "ruok").body().contains(NOT_SERVING));
+          ReadinessProbe.fourLetterWord(ensemble.port(1), "mntr")
+              .contains("zk_synced_followers\t"));
+      assertFalse(command(ensemble, 2, "ruok").body().contains(NOT_SERVING));
 
-      members.kill(1);
-      Await.until("the leader to stop serving", TIMEOUT, () -> members.mode(2).isEmpty());
-      assertEquals("imok", ReadinessProbe.fourLetterWord(members.port(2), "ruok"));
+      ensemble.kill(1);
+      Await.until("the leader to stop serving", TIMEOUT, () -> ensemble.mode(2).isEmpty());
+      assertEquals("imok", ReadinessProbe.fourLetterWord(ensemble.port(2), "ruok"));
       for (String name : List.of("srvr", "conf", "mntr")) {
         assertEquals(
-            NOT_SERVING, ReadinessProbe.fourLetterWord(members.port(2), name).strip(), name);
+            NOT_SERVING, ReadinessProbe.fourLetterWord(ensemble.port(2), name).strip(), name);
       }
       for (String name : List.of("ruok", "srvr", "conf")) {
-        assertTrue(command(members, 2, name).body().contains(NOT_SERVING), name);
+        assertTrue(command(ensemble, 2, name).body().contains(NOT_SERVING), name);
       }
-      assertEquals(500, command(members, 2, "monitor").statusCode());
+      assertEquals(500, command(ensemble, 2, "monitor").statusCode());
     }
   }
 
@@ -138,34 +140,34 @@ class ZkHealthCheckCompatTest {
   private Map<String, String> observe(@Nullable ApacheRelease release) throws Exception {
     Map<String, String> results = new TreeMap<>();
     try (TempWorkspace workspace = new TempWorkspace("health");
-        ZkEnsembleProcesses members =
+        ZkEnsembleProcesses ensemble =
             new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 1, CONFIG)) {
-      members.addJvmOptions("-Dreadonlymode.enabled=true");
+      ensemble.addJvmOptions("-Dreadonlymode.enabled=true");
       Map<Integer, @Nullable ApacheRelease> voters = new HashMap<>();
       voters.put(1, release);
       voters.put(2, release);
-      members.start(voters);
-      members.addJvmOptions("-Dreadonlymode.enabled=false");
-      members.start(3, release);
-      members.awaitLeader(2);
-      record("follower", members, 1, results);
-      record("leader", members, 2, results);
-      record("observer", members, 3, results);
+      ensemble.start(voters);
+      ensemble.addJvmOptions("-Dreadonlymode.enabled=false");
+      ensemble.start(3, release);
+      ensemble.awaitLeader(2);
+      record("follower", ensemble, 1, results);
+      record("leader", ensemble, 2, results);
+      record("observer", ensemble, 3, results);
 
-      members.kill(1);
-      Await.until("read-only mode", TIMEOUT, () -> members.mode(2).equals("read-only"));
-      record("read-only former leader", members, 2, results);
-      Await.until("the observer to stop serving", TIMEOUT, () -> members.mode(3).isEmpty());
-      record("no quorum", members, 3, results);
+      ensemble.kill(1);
+      Await.until("read-only mode", TIMEOUT, () -> ensemble.mode(2).equals("read-only"));
+      record("read-only former leader", ensemble, 2, results);
+      Await.until("the observer to stop serving", TIMEOUT, () -> ensemble.mode(3).isEmpty());
+      record("no quorum", ensemble, 3, results);
     }
     return results;
   }
 
   private void record(
-      String state, ZkEnsembleProcesses members, int id, Map<String, String> results)
+      String state, ZkEnsembleProcesses ensemble, int id, Map<String, String> results)
       throws IOException, InterruptedException {
     for (String word : WORDS) {
-      String text = ReadinessProbe.fourLetterWord(members.port(id), word);
+      String text = ReadinessProbe.fourLetterWord(ensemble.port(id), word);
       String summary =
           text.contains(NOT_SERVING) || word.equals("isro") || word.equals("ruok")
               ? text
@@ -177,7 +179,7 @@ class ZkHealthCheckCompatTest {
       results.put(state + ": " + word, summary);
     }
     for (String command : COMMANDS) {
-      HttpResponse<String> response = command(members, id, command);
+      HttpResponse<String> response = command(ensemble, id, command);
       results.put(
           state + ": /commands/" + command,
           response.statusCode() == 200
@@ -186,9 +188,9 @@ class ZkHealthCheckCompatTest {
     }
   }
 
-  private HttpResponse<String> command(ZkEnsembleProcesses members, int id, String command)
+  private HttpResponse<String> command(ZkEnsembleProcesses ensemble, int id, String command)
       throws IOException, InterruptedException {
-    URI uri = URI.create("http://127.0.0.1:" + members.adminPort(id) + "/commands/" + command);
+    URI uri = URI.create("http://127.0.0.1:" + ensemble.adminPort(id) + "/commands/" + command);
     return http.send(
         HttpRequest.newBuilder(uri).timeout(TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
   }

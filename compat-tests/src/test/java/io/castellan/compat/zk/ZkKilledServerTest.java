@@ -41,9 +41,10 @@ class ZkKilledServerTest {
       roots.add(root);
       Set<String> roundAcks = createUntilKilled(directory, port, root, 500 + 137 * (round % 10));
       acknowledged.addAll(roundAcks);
-      assertEquals(Set.of(), lost(directory, port, roundAcks, List.of(root)), "round " + round);
+      assertEquals(
+          Set.of(), findLostPaths(directory, port, roundAcks, List.of(root)), "round " + round);
     }
-    assertEquals(Set.of(), lost(directory, port, acknowledged, roots), "after all rounds");
+    assertEquals(Set.of(), findLostPaths(directory, port, acknowledged, roots), "after all rounds");
   }
 
   private static Set<String> createUntilKilled(
@@ -71,7 +72,7 @@ class ZkKilledServerTest {
     }
   }
 
-  private static Set<String> lost(
+  private static Set<String> findLostPaths(
       Path directory, int port, Set<String> acknowledged, List<String> roots) {
     Set<String> lost = new HashSet<>(acknowledged);
     try (ApacheCliToolRunner client =

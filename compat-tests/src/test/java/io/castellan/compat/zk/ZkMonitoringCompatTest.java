@@ -82,7 +82,7 @@ class ZkMonitoringCompatTest {
     "ZOOKEEPER_3_6_3, 3.9",
     "ZOOKEEPER_3_9_6, 3.9"
   })
-  void monitoringOutputMatchesApache(ApacheRelease release, String texts) {
+  void monitoringOutputMatchesApache(ApacheRelease release, String outputVersion) {
     int apachePort = PortAllocator.free();
     int castellanPort = PortAllocator.free();
     int apacheAdminPort = PortAllocator.free();
@@ -90,15 +90,20 @@ class ZkMonitoringCompatTest {
     try (TempWorkspace workspace = new TempWorkspace("administration");
         ServerProcess apache =
             ApacheServerLauncher.zooKeeper(
-                release, workspace.directory("apache"), apachePort, lines(apacheAdminPort, texts));
+                release,
+                workspace.directory("apache"),
+                apachePort,
+                lines(apacheAdminPort, outputVersion));
         ServerProcess castellan =
             CastellanProcessLauncher.zooKeeper(
-                workspace.directory("castellan"), castellanPort, lines(castellanAdminPort, texts));
+                workspace.directory("castellan"),
+                castellanPort,
+                lines(castellanAdminPort, outputVersion));
         RawZkSession apacheSession = load(apachePort);
         RawZkSession castellanSession = load(castellanPort)) {
       String apacheMetrics = fourLetterWord(apachePort, "mntr");
       String castellanMetrics = fourLetterWord(castellanPort, "mntr");
-      boolean hasMetricsProvider = texts.equals("3.9");
+      boolean hasMetricsProvider = outputVersion.equals("3.9");
       if (hasMetricsProvider) {
         compareMetrics(
             release,
@@ -134,11 +139,11 @@ class ZkMonitoringCompatTest {
 
   private void compare(String where, Set<String> apache, Set<String> castellan) {
     apache.stream()
-        .filter(each -> !castellan.contains(each))
-        .forEach(each -> addDifference(where, "-", each));
+        .filter(line -> !castellan.contains(line))
+        .forEach(line -> addDifference(where, "-", line));
     castellan.stream()
-        .filter(each -> !apache.contains(each))
-        .forEach(each -> addDifference(where, "+", each));
+        .filter(line -> !apache.contains(line))
+        .forEach(line -> addDifference(where, "+", line));
     System.out.printf("%-14s %d of Apache's %d%n", where, castellan.size(), apache.size());
   }
 
@@ -222,12 +227,12 @@ class ZkMonitoringCompatTest {
     return lines;
   }
 
-  private static String[] lines(int httpPort, String texts) {
+  private static String[] lines(int httpPort, String outputVersion) {
     return new String[] {
       "admin.enableServer=true",
       "admin.serverPort=" + httpPort,
       "admin.serverAddress=127.0.0.1",
-      "castellan.4lw.texts=" + texts // Apache ZooKeeper ignores this key
+      "castellan.4lw.texts=" + outputVersion // Apache ZooKeeper ignores this key
     };
   }
 

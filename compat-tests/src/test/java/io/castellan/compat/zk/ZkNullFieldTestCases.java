@@ -23,7 +23,7 @@ final class ZkNullFieldTestCases {
       Arrays.asList(null, new byte[0]);
   private static final List<String> SCHEMES =
       List.of("world", "auth", "digest", "ip", "sasl", "x509", "ensemble", "super", "unknown");
-  private static final Entry OPEN = new Entry(31, "world", "anyone");
+  private static final AclEntry OPEN = new AclEntry(31, "world", "anyone");
   private static final RawZkRequest LOGIN = RawZkRequestFactory.auth("digest", "user:secret");
   private static final int ANY_WATCH = 3;
   private static final long TTL_MS = 3_600_000;
@@ -31,7 +31,7 @@ final class ZkNullFieldTestCases {
   private final List<List<RawZkRequest>> cases = new ArrayList<>();
   private int nodeCount;
 
-  private record Entry(int perms, @Nullable String scheme, @Nullable String id) {}
+  private record AclEntry(int perms, @Nullable String scheme, @Nullable String id) {}
 
   /** The operations that create a znode, with flags that suit each. */
   private enum Create {
@@ -48,7 +48,7 @@ final class ZkNullFieldTestCases {
       this.flags = flags;
     }
 
-    RawZkRequest of(@Nullable String path, byte @Nullable [] data, @Nullable List<Entry> acl) {
+    RawZkRequest of(@Nullable String path, byte @Nullable [] data, @Nullable List<AclEntry> acl) {
       RawJuteBuilder body =
           withAcl(new RawJuteBuilder().writeString(path).writeBuffer(data), acl).writeInt(flags);
       return new RawZkRequest(
@@ -131,21 +131,21 @@ final class ZkNullFieldTestCases {
   }
 
   private void acls() {
-    List<@Nullable List<Entry>> acls = new ArrayList<>();
+    List<@Nullable List<AclEntry>> acls = new ArrayList<>();
     acls.add(null);
     acls.add(List.of());
     for (String blank : NULL_AND_EMPTY) {
-      SCHEMES.forEach(scheme -> acls.add(List.of(new Entry(31, scheme, blank))));
-      acls.add(List.of(new Entry(31, blank, "anyone")));
-      acls.add(List.of(new Entry(31, blank, blank)));
-      acls.add(List.of(OPEN, new Entry(31, blank, "anyone")));
-      acls.add(List.of(OPEN, new Entry(1, blank, "anyone")));
-      acls.add(List.of(OPEN, new Entry(31, "auth", blank)));
-      acls.add(List.of(new Entry(31, "auth", blank), new Entry(1, "auth", blank)));
-      acls.add(List.of(new Entry(31, "auth", blank), new Entry(31, "auth", "")));
-      acls.add(List.of(new Entry(31, "auth", ""), new Entry(31, "auth", blank)));
+      SCHEMES.forEach(scheme -> acls.add(List.of(new AclEntry(31, scheme, blank))));
+      acls.add(List.of(new AclEntry(31, blank, "anyone")));
+      acls.add(List.of(new AclEntry(31, blank, blank)));
+      acls.add(List.of(OPEN, new AclEntry(31, blank, "anyone")));
+      acls.add(List.of(OPEN, new AclEntry(1, blank, "anyone")));
+      acls.add(List.of(OPEN, new AclEntry(31, "auth", blank)));
+      acls.add(List.of(new AclEntry(31, "auth", blank), new AclEntry(1, "auth", blank)));
+      acls.add(List.of(new AclEntry(31, "auth", blank), new AclEntry(31, "auth", "")));
+      acls.add(List.of(new AclEntry(31, "auth", ""), new AclEntry(31, "auth", blank)));
     }
-    for (List<Entry> acl : acls) {
+    for (List<AclEntry> acl : acls) {
       List<RawZkRequest> ops = new ArrayList<>(List.of(LOGIN));
       for (Create create : Create.values()) {
         String path = newPath();
@@ -169,7 +169,7 @@ final class ZkNullFieldTestCases {
       ops.add(RawZkRequestFactory.getAcl(path));
       cases.add(ops);
     }
-    add(Create.CREATE.of(newPath(), null, List.of(new Entry(31, "auth", null))));
+    add(Create.CREATE.of(newPath(), null, List.of(new AclEntry(31, "auth", null))));
   }
 
   private void readPaths() {
@@ -265,7 +265,7 @@ final class ZkNullFieldTestCases {
     return "/n" + nodeCount++;
   }
 
-  private static RawJuteBuilder withAcl(RawJuteBuilder body, @Nullable List<Entry> acl) {
+  private static RawJuteBuilder withAcl(RawJuteBuilder body, @Nullable List<AclEntry> acl) {
     body.writeInt(acl == null ? -1 : acl.size());
     if (acl != null) {
       acl.forEach(

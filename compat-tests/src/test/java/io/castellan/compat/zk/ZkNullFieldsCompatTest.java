@@ -213,17 +213,17 @@ class ZkNullFieldsCompatTest {
       @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempWorkspace workspace = new TempWorkspace("null-quorum");
-        ZkEnsembleProcesses members =
+        ZkEnsembleProcesses ensemble =
             new ZkEnsembleProcesses(
                 workspace.directory("ensemble"), 2, 0, CONFIG.toArray(String[]::new))) {
       Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
       releases.put(1, follower);
       releases.put(2, leader);
-      members.start(releases);
-      members.awaitLeader(2);
-      List<String> results = run(members.port(1), ZkNullFieldTestCases.writes());
+      ensemble.start(releases);
+      ensemble.awaitLeader(2);
+      List<String> results = run(ensemble.port(1), ZkNullFieldTestCases.writes());
       assertSameLines(withoutZxids(writes.apache()), withoutZxids(results));
-      assertTrue(TreeDigestComparer.agree(members.ports()));
+      assertTrue(TreeDigestComparer.agree(ensemble.ports()));
     }
   }
 

@@ -29,40 +29,40 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ZkReconfigCompatTest {
   @Test
   void growsFromThreeToFiveServersAndShrinksAgain(@TempDir Path directory) throws IOException {
-    try (ReconfigurableEnsemble members = new ReconfigurableEnsemble(directory);
+    try (ReconfigurableEnsemble ensemble = new ReconfigurableEnsemble(directory);
         ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      members.startCastellan(List.of(2, 3), 1, 2, 3);
-      members.awaitMode(3, "leader");
-      members.startCastellan(List.of(1), 1, 2, 3);
-      assertTrue(cli(shell, members, 1, "config").contains("version=100000000"));
-      members.startCastellan(List.of(4), 1, 2, 3, 4);
-      members.awaitMode(4, "follower");
-      String grown = cli(shell, members, 1, "reconfig", "-add", members.line(4));
+      ensemble.startCastellan(List.of(2, 3), 1, 2, 3);
+      ensemble.awaitMode(3, "leader");
+      ensemble.startCastellan(List.of(1), 1, 2, 3);
+      assertTrue(cli(shell, ensemble, 1, "config").contains("version=100000000"));
+      ensemble.startCastellan(List.of(4), 1, 2, 3, 4);
+      ensemble.awaitMode(4, "follower");
+      String grown = cli(shell, ensemble, 1, "reconfig", "-add", ensemble.line(4));
       assertTrue(grown.contains("Committed new configuration:"), grown);
-      assertTrue(grown.contains(members.line(4)), grown);
-      members.startCastellan(List.of(5), 1, 2, 3, 4, 5);
-      members.awaitMode(5, "follower");
-      cli(shell, members, 5, "reconfig", "-add", members.line(5));
-      cli(shell, members, 5, "reconfig", "-add", members.withOtherPorts(4));
-      members.awaitMode(4, "follower"); // server 4 rejoins on its new ports
-      members.kill(1);
-      members.kill(2);
-      cli(shell, members, 4, "create", "/three-of-five", "x");
-      String three = members.line(3) + "," + members.line(4) + "," + members.line(5);
-      String shrunk = cli(shell, members, 4, "reconfig", "-members", three);
+      assertTrue(grown.contains(ensemble.line(4)), grown);
+      ensemble.startCastellan(List.of(5), 1, 2, 3, 4, 5);
+      ensemble.awaitMode(5, "follower");
+      cli(shell, ensemble, 5, "reconfig", "-add", ensemble.line(5));
+      cli(shell, ensemble, 5, "reconfig", "-add", ensemble.withOtherPorts(4));
+      ensemble.awaitMode(4, "follower"); // server 4 rejoins on its new ports
+      ensemble.kill(1);
+      ensemble.kill(2);
+      cli(shell, ensemble, 4, "create", "/three-of-five", "x");
+      String three = ensemble.line(3) + "," + ensemble.line(4) + "," + ensemble.line(5);
+      String shrunk = cli(shell, ensemble, 4, "reconfig", "-members", three);
       assertTrue(!shrunk.contains("server.1=") && shrunk.contains("server.5="), shrunk);
-      members.kill(5);
-      cli(shell, members, 3, "create", "/two-of-three", "x");
+      ensemble.kill(5);
+      cli(shell, ensemble, 3, "create", "/two-of-three", "x");
       Path file = directory.resolve("two.cfg");
-      Files.writeString(file, members.line(3) + "\n" + members.line(4) + "\n");
-      String two = cli(shell, members, 3, "reconfig", "-file", file.toString());
+      Files.writeString(file, ensemble.line(3) + "\n" + ensemble.line(4) + "\n");
+      String two = cli(shell, ensemble, 3, "reconfig", "-file", file.toString());
       assertTrue(!two.contains("server.5=") && two.contains("server.4="), two);
-      assertTrue(cli(shell, members, 4, "ls", "/").contains("three-of-five, two-of-three"));
+      assertTrue(cli(shell, ensemble, 4, "ls", "/").contains("three-of-five, two-of-three"));
 
-      members.kill(3);
+      ensemble.kill(3);
       // the restarted server must find server 4 on its new ports
-      members.startCastellan(List.of(3));
-      cli(shell, members, 3, "create", "/two-of-two", "x");
+      ensemble.startCastellan(List.of(3));
+      cli(shell, ensemble, 3, "create", "/two-of-two", "x");
     }
   }
 
@@ -84,40 +84,40 @@ class ZkReconfigCompatTest {
   @MethodSource("mixed")
   void reconfiguresMixedCastellanAndApacheEnsemble(
       ApacheRelease release, boolean castellanLeads, @TempDir Path directory) {
-    try (ReconfigurableEnsemble members = new ReconfigurableEnsemble(directory);
+    try (ReconfigurableEnsemble ensemble = new ReconfigurableEnsemble(directory);
         ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      Map<Integer, @Nullable ApacheRelease> first = new HashMap<>();
-      first.put(2, null);
-      first.put(3, castellanLeads ? null : release);
-      members.start(first, 1, 2, 3);
-      members.awaitMode(3, "leader");
-      members.start(Map.of(1, release), 1, 2, 3);
+      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
+      releases.put(2, null);
+      releases.put(3, castellanLeads ? null : release);
+      ensemble.start(releases, 1, 2, 3);
+      ensemble.awaitMode(3, "leader");
+      ensemble.start(Map.of(1, release), 1, 2, 3);
       Map<Integer, @Nullable ApacheRelease> joining = new HashMap<>();
       joining.put(4, castellanLeads ? release : null);
-      members.start(joining, 1, 2, 3, 4);
-      members.awaitMode(4, "follower");
-      cli(shell, members, 2, "reconfig", "-add", members.line(4));
-      String observer = members.line(1).replace("participant", "observer");
-      cli(shell, members, 2, "reconfig", "-add", observer);
-      members.awaitMode(1, "observer");
-      cli(shell, members, 4, "create", "/before", "x");
-      cli(shell, members, 2, "reconfig", "-remove", "3");
+      ensemble.start(joining, 1, 2, 3, 4);
+      ensemble.awaitMode(4, "follower");
+      cli(shell, ensemble, 2, "reconfig", "-add", ensemble.line(4));
+      String observer = ensemble.line(1).replace("participant", "observer");
+      cli(shell, ensemble, 2, "reconfig", "-add", observer);
+      ensemble.awaitMode(1, "observer");
+      cli(shell, ensemble, 4, "create", "/before", "x");
+      cli(shell, ensemble, 2, "reconfig", "-remove", "3");
       // the removed leader stays connected as a non-voting follower
-      members.awaitMode(3, "follower");
-      cli(shell, members, 1, "create", "/after", "x");
+      ensemble.awaitMode(3, "follower");
+      cli(shell, ensemble, 1, "create", "/after", "x");
       for (int id = 1; id <= 4; id++) {
-        cli(shell, members, id, "sync", "/");
-        assertTrue(cli(shell, members, id, "ls", "/").contains("[after, before, zookeeper]"));
-        String config = cli(shell, members, id, "config");
+        cli(shell, ensemble, id, "sync", "/");
+        assertTrue(cli(shell, ensemble, id, "ls", "/").contains("[after, before, zookeeper]"));
+        String config = cli(shell, ensemble, id, "config");
         assertTrue(config.contains(observer) && !config.contains("server.3="), config);
       }
     }
   }
 
   private static String cli(
-      ApacheCliToolRunner shell, ReconfigurableEnsemble members, int id, String... command) {
+      ApacheCliToolRunner shell, ReconfigurableEnsemble ensemble, int id, String... command) {
     String[] arguments =
-        Stream.concat(Stream.of("-server", "127.0.0.1:" + members.port(id)), Stream.of(command))
+        Stream.concat(Stream.of("-server", "127.0.0.1:" + ensemble.port(id)), Stream.of(command))
             .toArray(String[]::new);
     CliToolResult run = shell.run(ApacheCliTool.ZK_CLI, arguments);
     assertEquals(0, run.exitCode(), () -> run.out() + run.err());

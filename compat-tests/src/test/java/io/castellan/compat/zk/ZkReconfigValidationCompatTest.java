@@ -33,9 +33,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ProcessLeakCheck.class)
 class ZkReconfigValidationCompatTest {
   private static final int GET_DATA = 4;
-  private static final long ANY = -1;
+  private static final long ANY_VERSION = -1;
   private static final String CONFIG = "/zookeeper/config";
-  private static final String TWO = "server.2=127.0.0.1:1:2;3,server.3=127.0.0.1:4:5;6,";
+  private static final String TWO_VOTERS = "server.2=127.0.0.1:1:2;3,server.3=127.0.0.1:4:5;6,";
   private static final String OBSERVER = "server.2=127.0.0.1:1:2:observer;3";
 
   private final Map<Path, String> ownPorts = new HashMap<>();
@@ -77,36 +77,39 @@ class ZkReconfigValidationCompatTest {
       Stream.of(
               RawZkRequestFactory.read(GET_DATA, CONFIG, false),
               RawZkRequestFactory.reconfig(null, null, null, 77),
-              RawZkRequestFactory.reconfig(null, null, null, ANY),
-              RawZkRequestFactory.reconfig(OBSERVER, null, null, ANY),
+              RawZkRequestFactory.reconfig(null, null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig(OBSERVER, null, null, ANY_VERSION),
               RawZkRequestFactory.auth("digest", "super:admin"),
-              RawZkRequestFactory.reconfig("", "", null, ANY),
-              RawZkRequestFactory.reconfig("nonsense", null, null, ANY),
-              RawZkRequestFactory.reconfig("server.x=127.0.0.1:1:2;3", null, null, ANY),
-              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1:2", null, null, ANY),
-              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1;3", null, null, ANY),
-              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1:1;3", null, null, ANY),
-              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1:2:leader;3", null, null, ANY),
+              RawZkRequestFactory.reconfig("", "", null, ANY_VERSION),
+              RawZkRequestFactory.reconfig("nonsense", null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig("server.x=127.0.0.1:1:2;3", null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1:2", null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1;3", null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1:1;3", null, null, ANY_VERSION),
               RawZkRequestFactory.reconfig(
-                  "server.2=127.0.0.1:1:2|127.0.0.1:4:5;3", null, null, ANY),
-              RawZkRequestFactory.reconfig("server.2=127.0.0.1:one:2;3", null, null, ANY),
-              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1:2;3", null, null, ANY),
+                  "server.2=127.0.0.1:1:2:leader;3", null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig(
+                  "server.2=127.0.0.1:1:2|127.0.0.1:4:5;3", null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig("server.2=127.0.0.1:one:2;3", null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig("server.2=127.0.0.1:1:2;3", null, null, ANY_VERSION),
               RawZkRequestFactory.reconfig("server.2=10.0.0.1:1:2:observer;3", null, null, 77),
-              RawZkRequestFactory.reconfig(null, "1", null, ANY),
-              RawZkRequestFactory.reconfig(null, "one", null, ANY),
-              RawZkRequestFactory.reconfig(null, "7", null, ANY),
-              RawZkRequestFactory.reconfig(null, null, "", ANY),
-              RawZkRequestFactory.reconfig(null, null, "dataDir=/a", ANY),
-              RawZkRequestFactory.reconfig(null, null, "server.2=127.0.0.1:1:2:observer;3", ANY),
-              RawZkRequestFactory.reconfig(null, null, "server.2=127.0.0.1:1:2;3", ANY),
-              RawZkRequestFactory.reconfig(null, null, "server.2=nonsense", ANY),
-              RawZkRequestFactory.reconfig(null, null, "server.x=127.0.0.1:1:2;3", ANY),
-              RawZkRequestFactory.reconfig(null, null, TWO + "group.1=2", ANY),
-              RawZkRequestFactory.reconfig(null, null, TWO + "weight.2=1", ANY),
+              RawZkRequestFactory.reconfig(null, "1", null, ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, "one", null, ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, "7", null, ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, null, "", ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, null, "dataDir=/a", ANY_VERSION),
               RawZkRequestFactory.reconfig(
-                  null, null, TWO + "group.1=2:3,weight.2=0,weight.3=0", ANY),
-              RawZkRequestFactory.reconfig(OBSERVER, null, null, ANY),
-              RawZkRequestFactory.reconfig("server.3=127.0.0.1:4:5:observer;6", "2", null, ANY),
+                  null, null, "server.2=127.0.0.1:1:2:observer;3", ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, null, "server.2=127.0.0.1:1:2;3", ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, null, "server.2=nonsense", ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, null, "server.x=127.0.0.1:1:2;3", ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, null, TWO_VOTERS + "group.1=2", ANY_VERSION),
+              RawZkRequestFactory.reconfig(null, null, TWO_VOTERS + "weight.2=1", ANY_VERSION),
+              RawZkRequestFactory.reconfig(
+                  null, null, TWO_VOTERS + "group.1=2:3,weight.2=0,weight.3=0", ANY_VERSION),
+              RawZkRequestFactory.reconfig(OBSERVER, null, null, ANY_VERSION),
+              RawZkRequestFactory.reconfig(
+                  "server.3=127.0.0.1:4:5:observer;6", "2", null, ANY_VERSION),
               RawZkRequestFactory.read(GET_DATA, CONFIG, false))
           .forEach(op -> responses.addAll(send(session, op)));
     }

@@ -61,12 +61,11 @@ class ZkRequestEdgeCasesTest {
                 new RawZkRequest(
                     "operation " + type, type, new RawJuteBuilder().writeString("/zookeeper"), "");
             try (RawZkSession session = RawZkSession.open(port)) {
-              RawZkSession.ExchangeResult conversation = session.exchange(op);
-              List<Integer> errors =
-                  conversation.responses().stream().map(RawZkResponse::error).toList();
+              RawZkSession.ExchangeResult result = session.exchange(op);
+              List<Integer> errors = result.responses().stream().map(RawZkResponse::error).toList();
               // Apache ZooKeeper may respond to a ping between the error and the close.
               boolean closed =
-                  conversation.closed() || (errors.contains(UNIMPLEMENTED) && session.awaitClose());
+                  result.closed() || (errors.contains(UNIMPLEMENTED) && session.awaitClose());
               lines.add(op + " " + errors + (closed ? " closed" : ""));
             }
           }
@@ -165,8 +164,8 @@ class ZkRequestEdgeCasesTest {
   }
 
   /** Abbreviates long responses to their start, end and hash. */
-  private static List<String> summary(RawZkSession.ExchangeResult conversation) {
-    return conversation.lines().stream()
+  private static List<String> summary(RawZkSession.ExchangeResult result) {
+    return result.lines().stream()
         .map(
             line ->
                 line.length() < 2000

@@ -52,55 +52,55 @@ class ZkRollingMigrationTest {
   void rollingMigrationAndRollbackLoseNoWriteOrSession(@TempDir Path directory) {
     int brokerPort = PortAllocator.free();
     String bootstrap = "127.0.0.1:" + brokerPort;
-    try (ZkEnsembleProcesses members = new ZkEnsembleProcesses(directory, 3, 0);
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 0);
         ApacheCliToolRunner client =
             ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1)) {
       Map<Integer, @Nullable ApacheRelease> all = new HashMap<>();
-      members.ids().forEach(id -> all.put(id, APACHE_RELEASE));
-      members.start(all);
-      members.awaitLeader();
+      ensemble.ids().forEach(id -> all.put(id, APACHE_RELEASE));
+      ensemble.start(all);
+      ensemble.awaitLeader();
       String connect =
-          members.ports().stream()
+          ensemble.ports().stream()
               .map(port -> "127.0.0.1:" + port)
               .collect(Collectors.joining(","));
       try (ServerProcess broker =
               ApacheServerLauncher.kafka(
-                  ApacheRelease.KAFKA_3_4_1, members.serverDirectory(0), brokerPort, connect);
+                  ApacheRelease.KAFKA_3_4_1, ensemble.serverDirectory(0), brokerPort, connect);
           ZkConsistencyWorkload load =
-              new ZkConsistencyWorkload(members.ports(), CLIENTS, PAUSE_MICROS)) {
-        String registration = registration(members);
+              new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, PAUSE_MICROS)) {
+        String registration = registration(ensemble);
         write(client, bootstrap);
         for (ApacheRelease next : new @Nullable ApacheRelease[] {null, APACHE_RELEASE}) {
-          for (int id : members.ids()) {
-            swap(members, load, id, next);
+          for (int id : ensemble.ids()) {
+            replaceServer(ensemble, load, id, next);
             write(client, bootstrap);
           }
         }
         load.stop();
         load.check();
         assertEquals(0, load.expirations());
-        assertEquals(registration, registration(members), "the broker kept its ZooKeeper session");
+        assertEquals(registration, registration(ensemble), "the broker kept its ZooKeeper session");
         read(client, bootstrap);
         broker.stop();
       }
     }
   }
 
-  private static void swap(
-      ZkEnsembleProcesses members,
+  private static void replaceServer(
+      ZkEnsembleProcesses ensemble,
       ZkConsistencyWorkload load,
       int id,
       @Nullable ApacheRelease next) {
-    members.stop(id);
+    ensemble.stop(id);
     load.awaitProgress(PROGRESS);
-    members.start(id, next);
-    members.awaitLeader();
+    ensemble.start(id, next);
+    ensemble.awaitLeader();
     load.awaitProgress(PROGRESS);
   }
 
   /** Returns the broker's registration znode, including its czxid and ephemeral owner. */
-  private static String registration(ZkEnsembleProcesses members) {
-    try (RawZkSession session = RawZkSession.open(members.port(1))) {
+  private static String registration(ZkEnsembleProcesses ensemble) {
+    try (RawZkSession session = RawZkSession.open(ensemble.port(1))) {
       session.exchange(RawZkRequestFactory.sync("/"));
       String text =
           session

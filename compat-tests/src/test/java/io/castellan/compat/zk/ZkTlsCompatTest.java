@@ -51,7 +51,7 @@ class ZkTlsCompatTest {
     SelfSignedKeyStore server = SelfSignedKeyStore.generate(KEYS, "server");
     bob = SelfSignedKeyStore.generate(KEYS, "bob");
     trust = SelfSignedKeyStore.writeTrustStore(KEYS.resolve("trust.p12"), server, bob);
-    BOB.addAll(client(trust));
+    BOB.addAll(tlsClientOptions(trust));
     BOB.add("-Dzookeeper.ssl.keyStore.location=" + bob.keys());
     BOB.add("-Dzookeeper.ssl.keyStore.password=" + SelfSignedKeyStore.PASSWORD);
     BOB.add("-Dzookeeper.ssl.keyStore.type=PKCS12");
@@ -75,24 +75,24 @@ class ZkTlsCompatTest {
             ApacheRelease.ZOOKEEPER_3_9_6,
             WORKSPACE.directory("apache"),
             APACHE_PORT,
-            with(lines, APACHE_TLS_PORT, APACHE_ADMIN_PORT),
+            withPorts(lines, APACHE_TLS_PORT, APACHE_ADMIN_PORT),
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
     SERVERS.add(
         CastellanProcessLauncher.zooKeeper(
             WORKSPACE.directory("castellan"),
             PORT,
-            with(lines, TLS_PORT, ADMIN_PORT),
+            withPorts(lines, TLS_PORT, ADMIN_PORT),
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
   }
 
-  private static List<String> with(List<String> lines, int tlsPort, int adminPort) {
+  private static List<String> withPorts(List<String> lines, int tlsPort, int adminPort) {
     List<String> all = new ArrayList<>(lines);
     all.add("secureClientPort=" + tlsPort);
     all.add("admin.serverPort=" + adminPort);
     return all;
   }
 
-  private static List<String> client(Path trust) {
+  private static List<String> tlsClientOptions(Path trust) {
     return List.of(
         "-Dzookeeper.client.secure=true",
         "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
@@ -155,7 +155,7 @@ class ZkTlsCompatTest {
   private static String transcript(ApacheCliToolRunner client, int port) {
     String root =
         "/" + client.release().id() + (port == PORT || port == APACHE_PORT ? "-both" : "");
-    String shown =
+    String output =
         ZkCliOutputNormalizer.of(
             client.runInteractive(
                 ApacheCliTool.ZK_CLI,
@@ -171,6 +171,6 @@ class ZkTlsCompatTest {
                 "-server",
                 "127.0.0.1:" + port));
     // Drop the events, because the final Closed event is printed only sometimes.
-    return shown.substring(0, shown.indexOf("--- events ---"));
+    return output.substring(0, output.indexOf("--- events ---"));
   }
 }

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ExtendWith(ProcessLeakCheck.class)
 class ZkValidationOrderTest {
   private static final int MAX_EXAMPLES = 2;
-  private static final String UNREADABLE = "unreadable";
+  private static final String MALFORMED_SECTION = "unreadable";
 
   /**
    * JVM options that disable the container check, which would otherwise delete expired TTL nodes
@@ -86,7 +86,7 @@ class ZkValidationOrderTest {
     ZkRequestTestCases.quotas().forEach(op -> sections.add(new Section("quota", List.of(op))));
     // The malformed requests come last, because Apache ZooKeeper logs some of them as transactions,
     // after which the zxids differ.
-    sections.add(new Section(UNREADABLE, ZkRequestTestCases.malformed()));
+    sections.add(new Section(MALFORMED_SECTION, ZkRequestTestCases.malformed()));
     return sections;
   }
 
@@ -113,13 +113,11 @@ class ZkValidationOrderTest {
     try (RawZkSession session = RawZkSession.open(port)) {
       List<List<RawZkResponse>> responses = new ArrayList<>();
       for (Section section : sections) {
-        RawZkSession.ExchangeResult conversation = session.exchange(section.ops);
-        responses.add(conversation.responses());
+        RawZkSession.ExchangeResult result = session.exchange(section.ops);
+        responses.add(result.responses());
         assertEquals(
             section.ops.size() + " responses",
-            conversation.responses().size()
-                + " responses"
-                + (conversation.closed() ? ", closed" : ""),
+            result.responses().size() + " responses" + (result.closed() ? ", closed" : ""),
             section.name);
       }
       return responses;
@@ -137,7 +135,7 @@ class ZkValidationOrderTest {
         RawZkResponse apache = both.apache().get(i).get(j);
         RawZkResponse castellan = both.castellan().get(i).get(j);
         boolean same =
-            sections.get(i).name.equals(UNREADABLE)
+            sections.get(i).name.equals(MALFORMED_SECTION)
                 ? isRejected(apache) == isRejected(castellan)
                 : apache.equals(castellan);
         if (!same) {

@@ -40,7 +40,7 @@ class ZkWatchCompatTest {
   }
 
   /** The ways to register a watch. */
-  private enum Kind {
+  private enum WatchKind {
     EXISTS,
     GET_DATA,
     GET_CHILDREN,
@@ -142,19 +142,19 @@ class ZkWatchCompatTest {
                     RawZkRequestFactory.check(n, 77)))));
   }
 
-  private static List<List<Kind>> kinds() {
-    List<List<Kind>> kinds = new ArrayList<>();
-    for (Kind kind : Kind.values()) {
+  private static List<List<WatchKind>> kinds() {
+    List<List<WatchKind>> kinds = new ArrayList<>();
+    for (WatchKind kind : WatchKind.values()) {
       kinds.add(List.of(kind));
     }
-    for (Kind one : Kind.values()) {
-      for (Kind other : Kind.values()) {
-        if (one != other) {
-          kinds.add(List.of(one, other));
+    for (WatchKind first : WatchKind.values()) {
+      for (WatchKind second : WatchKind.values()) {
+        if (first != second) {
+          kinds.add(List.of(first, second));
         }
       }
     }
-    kinds.add(List.of(Kind.values()));
+    kinds.add(List.of(WatchKind.values()));
     return kinds;
   }
 
@@ -173,7 +173,7 @@ class ZkWatchCompatTest {
         RawZkSession watcher = RawZkSession.open(port)) {
       List<String> lines = new ArrayList<>();
       int cell = 0;
-      for (List<Kind> kinds : kinds()) {
+      for (List<WatchKind> kinds : kinds()) {
         for (int i = 0; i < scenarios("/").size(); i++) {
           String path = "/watched" + cell++;
           Scenario scenario = scenarios(path).get(i);
@@ -294,7 +294,7 @@ class ZkWatchCompatTest {
                         RawZkRequestFactory.create(
                             1, "/gone/with", null, RawZkRequestFactory.OPEN, 1))
                     .lines());
-            for (Kind kind : Kind.values()) {
+            for (WatchKind kind : WatchKind.values()) {
               lines.addAll(watcher.exchange(kind.at("/gone")).lines());
               lines.addAll(watcher.exchange(kind.at("/gone/with")).lines());
             }
@@ -315,7 +315,7 @@ class ZkWatchCompatTest {
               RawZkSession watcher = RawZkSession.open(port)) {
             List<String> lines =
                 new ArrayList<>(actor.exchange(RawZkRequestFactory.auth("digest", "a:b")).lines());
-            for (Kind kind : Kind.values()) {
+            for (WatchKind kind : WatchKind.values()) {
               String path = "/secret-" + kind;
               lines.addAll(
                   watcher.exchange(kind.at(path), RawZkRequestFactory.addWatch(path, 1)).lines());
@@ -348,7 +348,7 @@ class ZkWatchCompatTest {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<RawZkRequest> ops = new ArrayList<>();
             int row = 0;
-            for (List<Kind> kinds : kinds()) {
+            for (List<WatchKind> kinds : kinds()) {
               for (int removed = 0; removed <= 6; removed++) {
                 String path = "/removed" + row++;
                 ops.add(RawZkRequestFactory.create(path, ""));
@@ -370,10 +370,10 @@ class ZkWatchCompatTest {
 
   @Test
   void setWatchesFiresMissedEventsAndRestoresOtherWatches() {
-    servers.assertSameResults(ZkWatchCompatTest::missed);
+    servers.assertSameResults(ZkWatchCompatTest::replayMissedEvents);
   }
 
-  private static List<String> missed(int port) {
+  private static List<String> replayMissedEvents(int port) {
     List<String> lines = new ArrayList<>();
     try (RawZkSession actor = RawZkSession.open(port)) {
       for (int lists : new int[] {3, 5}) {

@@ -46,10 +46,10 @@ public final class DecodeException extends RuntimeException {
    * Returns a copy of this exception with a field name (such as {@code topics}) or an array index
    * (such as {@code [2]}) prepended to its path.
    */
-  public DecodeException in(String place) {
-    boolean joined = path.isEmpty() || path.startsWith("[");
+  public DecodeException in(String pathElement) {
+    boolean omitDot = path.isEmpty() || path.startsWith("[");
     DecodeException origin = getCause() instanceof DecodeException first ? first : this;
-    return new DecodeException(place + (joined ? "" : ".") + path, detail, origin);
+    return new DecodeException(pathElement + (omitDot ? "" : ".") + path, detail, origin);
   }
 
   /**

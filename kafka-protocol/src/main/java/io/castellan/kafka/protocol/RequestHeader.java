@@ -71,16 +71,16 @@ public record RequestHeader(
     }
   }
 
-  private static @Nullable String readClientId(ByteBuf in, @Nullable String last) {
+  private static @Nullable String readClientId(ByteBuf in, @Nullable String lastClientId) {
     requireReadable(in, 2);
     short length = in.readShort();
     if (length < 0) {
       return null;
     }
     requireReadable(in, length);
-    if (last != null && nextBytesEqual(last, in, length)) {
+    if (lastClientId != null && nextBytesEqual(lastClientId, in, length)) {
       in.skipBytes(length);
-      return last;
+      return lastClientId;
     }
     String clientId = in.readCharSequence(length, StandardCharsets.UTF_8).toString();
     if (ByteBufUtil.utf8Bytes(clientId) > Short.MAX_VALUE) {

@@ -220,11 +220,11 @@ final class JaasParser {
    * passwords.
    */
   private String asJdkReads(String token) {
-    String read = file == null ? token : file.lines().get(line - 1).readAs(UTF_8, token);
-    if (undecodableLine == 0 && !read.equals(token)) {
+    String decoded = file == null ? token : file.lines().get(line - 1).readAs(UTF_8, token);
+    if (undecodableLine == 0 && !decoded.equals(token)) {
       undecodableLine = line;
     }
-    return read;
+    return decoded;
   }
 
   /** Replaces {@code ${name}} with that system property, as the JDK does in a JAAS file. */
@@ -291,8 +291,8 @@ final class JaasParser {
           || delimiters.indexOf(isValue ? c : ConfigFileCharsetDecoder.toHalfWidth(c)) >= 0) {
         break;
       }
-      boolean wide = blankLength() > 0 || ConfigFileCharsetDecoder.toHalfWidth(c) == ';';
-      if (wide && (!isValue || isBoolean(start, position))) {
+      boolean wideDelimiter = blankLength() > 0 || ConfigFileCharsetDecoder.toHalfWidth(c) == ';';
+      if (wideDelimiter && (!isValue || isBoolean(start, position))) {
         break;
       }
       position++;

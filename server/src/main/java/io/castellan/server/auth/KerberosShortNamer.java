@@ -54,8 +54,8 @@ public final class KerberosShortNamer {
               .matcher(format)
               .replaceAll(
                   parameter -> {
-                    int at = Integer.parseInt(parameter.group(1));
-                    return Matcher.quoteReplacement(at < values.length ? values[at] : "");
+                    int index = Integer.parseInt(parameter.group(1));
+                    return Matcher.quoteReplacement(index < values.length ? values[index] : "");
                   });
       if (match != null && !match.matcher(text).matches()) {
         return null;
@@ -75,35 +75,35 @@ public final class KerberosShortNamer {
    */
   public static KerberosShortNamer parse(String text, String defaultRealm) {
     List<Rule> rules = new ArrayList<>();
-    Matcher next = RULE.matcher(text);
+    Matcher matcher = RULE.matcher(text);
     int at = 0;
     while (at < text.length()) {
-      next.region(at, text.length());
-      if (!next.lookingAt()) {
+      matcher.region(at, text.length());
+      if (!matcher.lookingAt()) {
         throw new IllegalArgumentException(
             "Invalid rule "
                 + text.substring(at)
                 + ". The format is DEFAULT or RULE:[n:format](regex)s/a/b/g/L");
       }
-      rules.add(rule(next));
-      at = next.end();
+      rules.add(rule(matcher));
+      at = matcher.end();
     }
     return new KerberosShortNamer(List.copyOf(rules), defaultRealm);
   }
 
-  private static Rule rule(Matcher found) {
-    if (found.group(1) != null) {
+  private static Rule rule(Matcher matcher) {
+    if (matcher.group(1) != null) {
       return new Rule(0, null, null, null, "", false, UnaryOperator.identity());
     }
-    String to = found.group(6);
+    String to = matcher.group(6);
     return new Rule(
-        Integer.parseInt(found.group(2)),
-        found.group(3),
-        pattern(found.group(4)),
-        pattern(found.group(5)),
+        Integer.parseInt(matcher.group(2)),
+        matcher.group(3),
+        pattern(matcher.group(4)),
+        pattern(matcher.group(5)),
         to == null ? "" : to,
-        found.group(7) != null,
-        caseConversion(found.group(8)));
+        matcher.group(7) != null,
+        caseConversion(matcher.group(8)));
   }
 
   private static UnaryOperator<String> caseConversion(@Nullable String letter) {

@@ -107,10 +107,10 @@ public enum ScramHash {
         salt, hash(clientKey(saltedPassword)), hmac(saltedPassword, SERVER_KEY), iterations);
   }
 
-  static byte[] xor(byte[] one, byte[] other) {
-    byte[] result = new byte[one.length];
-    for (int i = 0; i < one.length; i++) {
-      result[i] = (byte) (one[i] ^ other[i]);
+  static byte[] xor(byte[] left, byte[] right) {
+    byte[] result = new byte[left.length];
+    for (int i = 0; i < left.length; i++) {
+      result[i] = (byte) (left[i] ^ right[i]);
     }
     return result;
   }

@@ -71,8 +71,8 @@ public final class ScramSaslMechanism implements SaslServerMechanism {
     }
 
     @Override
-    public byte[] evaluateResponse(byte[] token) throws SaslException {
-      String message = new String(token, StandardCharsets.UTF_8);
+    public byte[] evaluateResponse(byte[] clientMessage) throws SaslException {
+      String message = new String(clientMessage, StandardCharsets.UTF_8);
       String response =
           credential == null ? handleClientFirst(message) : handleClientFinal(message, credential);
       return response.getBytes(StandardCharsets.UTF_8);

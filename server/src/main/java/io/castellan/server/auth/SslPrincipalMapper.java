@@ -50,20 +50,20 @@ public final class SslPrincipalMapper {
    */
   public static SslPrincipalMapper parse(String text) {
     List<Rule> rules = new ArrayList<>();
-    Matcher next = RULE.matcher(text);
+    Matcher matcher = RULE.matcher(text);
     int at = 0;
     while (at < text.length()) {
-      next.region(at, text.length());
-      if (!next.lookingAt()) {
+      matcher.region(at, text.length());
+      if (!matcher.lookingAt()) {
         throw new IllegalArgumentException(
             text.substring(at)
                 + " is not a valid rule. The format is DEFAULT or RULE:pattern/replacement/[LU]");
       }
       rules.add(
-          next.group(1) != null
+          matcher.group(1) != null
               ? new Rule(null, "", "")
-              : new Rule(pattern(next.group(2)), next.group(3), next.group(4)));
-      at = next.end();
+              : new Rule(pattern(matcher.group(2)), matcher.group(3), matcher.group(4)));
+      at = matcher.end();
     }
     return new SslPrincipalMapper(rules.isEmpty() ? List.of(new Rule(null, "", "")) : rules);
   }

@@ -58,7 +58,7 @@ public record BrokerConfig(
       LiteralConfigFallbackResolver.resolveBroker(source);
       return ofResolved(
           ConfigProviderResolver.resolve(source.values(), System.getenv()),
-          source.notes(PRODUCT, LiteralConfigFallbackResolver.literalChroot(source)));
+          source.diagnostics(PRODUCT, LiteralConfigFallbackResolver.literalChroot(source)));
     } catch (ConfigException e) {
       throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
     } catch (InvalidPathException e) {
@@ -76,8 +76,9 @@ public record BrokerConfig(
         ConfigProviderResolver.resolve(entries, System.getenv()), ConfigFileDiagnostics.NONE);
   }
 
-  private static BrokerConfig ofResolved(Map<String, String> entries, ConfigFileDiagnostics notes) {
-    Settings settings = Settings.ofFile(ConfigTable.broker(), withBothIds(entries), notes);
+  private static BrokerConfig ofResolved(
+      Map<String, String> entries, ConfigFileDiagnostics diagnostics) {
+    Settings settings = Settings.ofFile(ConfigTable.broker(), withBothIds(entries), diagnostics);
     if (settings.isSet("process.roles")) {
       throw new ConfigException(
           "process.roles: "
@@ -133,15 +134,16 @@ public record BrokerConfig(
    * has.
    */
   public @Nullable BrokerConfig withLiteralChroot() {
-    ConfigFileDiagnostics notes = settings.notes();
-    if (notes.literalChroot() == null) {
+    ConfigFileDiagnostics diagnostics = settings.diagnostics();
+    if (diagnostics.literalChroot() == null) {
       return null;
     }
     Map<String, String> entries = new TreeMap<>(settings.originals());
     String servers = settings.getText("zookeeper.connect").split("/", 2)[0];
-    entries.put("zookeeper.connect", servers + notes.literalChroot());
+    entries.put("zookeeper.connect", servers + diagnostics.literalChroot());
     BrokerConfig literal =
-        ofResolved(entries, new ConfigFileDiagnostics(notes.lines(), notes.warnings(), null));
+        ofResolved(
+            entries, new ConfigFileDiagnostics(diagnostics.lines(), diagnostics.warnings(), null));
     boolean waits = zooKeeper.equals(zooKeeper.withoutConnectionTimeout());
     return waits ? literal.waitingForZooKeeper() : literal;
   }

@@ -133,7 +133,7 @@ final class ConfigFile {
   }
 
   /** Returns the line numbers and warnings that later stages of config loading need. */
-  ConfigFileDiagnostics notes(String product, @Nullable String literalChroot) {
+  ConfigFileDiagnostics diagnostics(String product, @Nullable String literalChroot) {
     Map<String, Integer> lines = new LinkedHashMap<>();
     byKey.forEach((key, entry) -> lines.put(key, entry.line()));
     return new ConfigFileDiagnostics(
@@ -181,13 +181,13 @@ final class ConfigFile {
    * @param suggestKey returns the known key that an unknown key resembles, or null
    */
   ConfigException failure(String message, Function<String, @Nullable String> suggestKey) {
-    ConfigFileDiagnostics notes = notes("", null);
+    ConfigFileDiagnostics diagnostics = diagnostics("", null);
     List<String> related = new ArrayList<>();
     List<String> others = new ArrayList<>();
     for (String key : byKey.keySet()) {
       String nearest = suggestKey.apply(key);
       if (nearest != null) {
-        (message.contains(nearest) ? related : others).add(notes.unknownKey(key, nearest));
+        (message.contains(nearest) ? related : others).add(diagnostics.unknownKey(key, nearest));
       }
     }
     StringBuilder line = new StringBuilder(path + ": " + message);
@@ -208,13 +208,13 @@ final class ConfigFile {
         }
       }
     }
-    StringBuilder shown = new StringBuilder();
+    StringBuilder redacted = new StringBuilder();
     for (String line : lines) {
       if (line != null) {
-        shown.append(line).append('\n');
+        redacted.append(line).append('\n');
       }
     }
-    return shown.toString();
+    return redacted.toString();
   }
 
   /**

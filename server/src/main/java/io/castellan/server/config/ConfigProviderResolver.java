@@ -260,8 +260,8 @@ public final class ConfigProviderResolver {
    * a log segment, a pipe or /dev/zero.
    */
   private static String read(Path file) throws IOException {
-    BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
-    if (found.isRegularFile()) {
+    BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+    if (attributes.isRegularFile()) {
       try (InputStream in = Files.newInputStream(file)) {
         // Limit the read instead of checking the size, because files in /proc report no size.
         byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);

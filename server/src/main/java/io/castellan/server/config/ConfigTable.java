@@ -176,9 +176,9 @@ public final class ConfigTable {
       String scope,
       String allowed,
       String inherits,
-      String line,
+      String releaseLine,
       String effect,
-      String meaning) {
+      String description) {
     KeyEffect keyEffect = KeyEffect.valueOf(effect);
     return new ConfigKey(
         name,
@@ -187,8 +187,10 @@ public final class ConfigTable {
         KeyScope.valueOf(scope),
         Allowed.parse(allowed),
         inherits.equals("-") ? List.of() : List.of(inherits.split(",", -1)),
-        line,
+        releaseLine,
         keyEffect,
-        meaning.isEmpty() ? "No effect in Castellan: " + keyEffect.reason() + "." : meaning);
+        description.isEmpty()
+            ? "No effect in Castellan: " + keyEffect.reason() + "."
+            : description);
   }
 }

@@ -57,8 +57,8 @@ public final class GroupConfig {
         checkBounds(name, group.getInt(name), broker);
       }
     }
-    for (String kind : GROUP_TYPE_PREFIXES) {
-      checkSession(kind, group);
+    for (String groupTypePrefix : GROUP_TYPE_PREFIXES) {
+      checkSession(groupTypePrefix, group);
     }
     checkReset(group);
     if (group.getText(DLQ_TOPIC_KEY).startsWith("__")) {
@@ -86,9 +86,9 @@ public final class GroupConfig {
                 + " inclusive.");
   }
 
-  private static void checkSession(String kind, Settings group) {
-    String session = kind + "session.timeout.ms";
-    String heartbeat = kind + "heartbeat.interval.ms";
+  private static void checkSession(String groupTypePrefix, Settings group) {
+    String session = groupTypePrefix + "session.timeout.ms";
+    String heartbeat = groupTypePrefix + "heartbeat.interval.ms";
     if ((group.isSet(session) || group.isSet(heartbeat))
         && group.getInt(session) <= group.getInt(heartbeat)) {
       throw new ConfigException(session + " must be greater than " + heartbeat);
@@ -97,15 +97,15 @@ public final class GroupConfig {
 
   private static void checkReset(Settings group) {
     String reset = group.getText("share.auto.offset.reset");
-    boolean known = reset.equals("latest") || reset.equals("earliest");
-    if (!known && reset.startsWith(BY_DURATION)) {
+    boolean valid = reset.equals("latest") || reset.equals("earliest");
+    if (!valid && reset.startsWith(BY_DURATION)) {
       try {
-        known = !Duration.parse(reset.substring(BY_DURATION.length())).isNegative();
+        valid = !Duration.parse(reset.substring(BY_DURATION.length())).isNegative();
       } catch (DateTimeParseException invalidDuration) {
-        known = false;
+        valid = false;
       }
     }
-    if (!known) {
+    if (!valid) {
       // The key and the value deliberately appear twice in the message, as they do in Apache
       // Kafka's.
       throw ConfigException.invalid(
@@ -120,18 +120,18 @@ public final class GroupConfig {
 
   private static void checkStreams(Settings group, Settings broker) {
     String tags = "streams.rack.aware.assignment.tags";
-    List<String> given = group.getList(tags);
-    if (new HashSet<>(given).size() < given.size()) {
+    List<String> tagKeys = group.getList(tags);
+    if (new HashSet<>(tagKeys).size() < tagKeys.size()) {
       throw new ConfigException(tags + " must not contain duplicate tag keys.");
     }
     String assignor = group.getString("streams.assignor.name");
-    List<String> known = broker.getList("group.streams.assignors");
-    if (assignor != null && !known.contains(assignor)) {
+    List<String> registeredAssignors = broker.getList("group.streams.assignors");
+    if (assignor != null && !registeredAssignors.contains(assignor)) {
       throw new ConfigException(
           "streams.assignor.name '"
               + assignor
               + "' is not a registered task assignor. Registered assignors are: "
-              + known
+              + registeredAssignors
               + ".");
     }
   }

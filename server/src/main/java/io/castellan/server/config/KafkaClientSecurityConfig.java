@@ -43,13 +43,13 @@ public record KafkaClientSecurityConfig(
   /** Reads a {@code --command-config} file and reports syntax warnings to the given consumer. */
   public static KafkaClientSecurityConfig read(Path file, Consumer<String> warnings) {
     ConfigFile source = ConfigFile.ofKafka(file);
-    ConfigFileDiagnostics notes = source.notes(BrokerConfig.PRODUCT, null);
-    notes.warnings().forEach(warnings);
-    for (String key : notes.lines().keySet()) {
+    ConfigFileDiagnostics diagnostics = source.diagnostics(BrokerConfig.PRODUCT, null);
+    diagnostics.warnings().forEach(warnings);
+    for (String key : diagnostics.lines().keySet()) {
       String lower = key.toLowerCase(Locale.ROOT);
       boolean security = Stream.of("security.", "ssl.", "sasl.").anyMatch(lower::startsWith);
       if (security && !key.equals(lower)) {
-        warnings.accept(file + ": " + notes.unknownKey(key, lower));
+        warnings.accept(file + ": " + diagnostics.unknownKey(key, lower));
       }
     }
     try {

@@ -56,9 +56,9 @@ final class KafkaTlsConfigReader {
         configured(keys, "ssl.secure.random.implementation", defaults.secureRandom()));
   }
 
-  private static String configured(ListenerConfigView keys, String key, String defaults) {
+  private static String configured(ListenerConfigView keys, String key, String defaultValue) {
     String value = keys.settings().isSet(keys.effectiveKey(key)) ? keys.textOrEmpty(key) : "";
-    return value.isEmpty() ? defaults : value;
+    return value.isEmpty() ? defaultValue : value;
   }
 
   /**

@@ -32,18 +32,20 @@ public record KeyReport(
         continue; // The authorizer or a config provider reads this key.
       }
       if (key == null) {
-        unknown.add(settings.notes().unknownKey(name, suggestion(name)));
+        unknown.add(settings.diagnostics().unknownKey(name, suggestion(name)));
       } else if (listener != null && !listener.equals(listener.toLowerCase(Locale.ROOT))) {
         String suggestion =
             Settings.LISTENER_PREFIX
                 + listener.toLowerCase(Locale.ROOT)
                 + name.substring(Settings.LISTENER_PREFIX.length() + listener.length());
-        unknown.add(settings.notes().unknownKey(name, suggestion));
+        unknown.add(settings.diagnostics().unknownKey(name, suggestion));
       } else if (listener != null
           && listeners.listeners().stream()
               .noneMatch(endpoint -> endpoint.name().equalsIgnoreCase(listener))) {
         unknown.add(
-            settings.notes().unknownKey(name, null) + ": there is no listener named " + listener);
+            settings.diagnostics().unknownKey(name, null)
+                + ": there is no listener named "
+                + listener);
       } else if (ListenerConfigView.isJaasWithoutMechanism(name)) {
         add(withoutEffect, KeyEffect.OF_NO_MECHANISM, name);
       } else if (key.effect() != KeyEffect.OBEYED) {
@@ -65,7 +67,7 @@ public record KeyReport(
                 add(withoutEffect, KeyEffect.NOT_WITH_SASL, "ssl.client.auth for " + name);
               }
             });
-    return new KeyReport(withoutEffect, unknown, settings.notes().warnings());
+    return new KeyReport(withoutEffect, unknown, settings.diagnostics().warnings());
   }
 
   static void add(Map<KeyEffect, List<String>> withoutEffect, KeyEffect effect, String name) {

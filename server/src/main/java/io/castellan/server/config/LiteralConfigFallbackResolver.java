@@ -69,7 +69,7 @@ final class LiteralConfigFallbackResolver {
       if (literal != null && !literal.equals(path(intended)) && holdsZooKeeperData(literal)) {
         keepLiteral(file, key, List.of(literal), intended);
       } else {
-        check(file, key, List.of(intended), LiteralConfigFallbackResolver::holdsZooKeeperData);
+        checkPaths(file, key, List.of(intended), LiteralConfigFallbackResolver::holdsZooKeeperData);
       }
     }
   }
@@ -102,7 +102,7 @@ final class LiteralConfigFallbackResolver {
       keepLiteral(file, key, dirs, String.join(",", logDirs(intended)));
       file.useLiteral(LOG_DIR);
     } else {
-      check(file, key, logDirs(intended), LiteralConfigFallbackResolver::holdsBrokerData);
+      checkPaths(file, key, logDirs(intended), LiteralConfigFallbackResolver::holdsBrokerData);
     }
     if (couldStart && !Objects.equals(brokerId(intended), brokerId(literal))) {
       resolveBrokerId(
@@ -215,7 +215,7 @@ final class LiteralConfigFallbackResolver {
   }
 
   /** Rejects an invalid path, and an ambiguous one unless it is already in use. */
-  private static void check(
+  private static void checkPaths(
       ConfigFile file, String key, List<String> names, Predicate<Path> holdsData) {
     for (String name : names) {
       try {

@@ -32,11 +32,11 @@ final class MyIdFile {
     String value = first < values.size() ? values.get(first) : "";
     Long id = number(value);
     if (id == null || !ids.contains(id)) {
-      String shown = value.length() > MAX_SHOWN ? value.substring(0, MAX_SHOWN) + "..." : value;
+      String excerpt = value.length() > MAX_SHOWN ? value.substring(0, MAX_SHOWN) + "..." : value;
       throw new ConfigException(
           file
               + ": \""
-              + shown
+              + excerpt
               + "\" is not the id of any server line. The file must contain one of "
               + ids);
     }

@@ -41,12 +41,12 @@ public final class PendingReconfigFallbackFile {
    * Returns the newer of the proposals in this file and in the {@code .next} file, or null if there
    * is none.
    */
-  static @Nullable Membership latestProposal(ZkDynamicConfigFile.Contents found, Path dataDir) {
-    Membership fallback = read(path(dataDir), found.membership());
-    Membership proposed = found.proposed();
-    boolean later =
+  static @Nullable Membership latestProposal(ZkDynamicConfigFile.Contents contents, Path dataDir) {
+    Membership fallback = read(path(dataDir), contents.membership());
+    Membership proposed = contents.proposed();
+    boolean fallbackIsNewer =
         fallback != null && (proposed == null || fallback.version() > proposed.version());
-    return later ? fallback : proposed;
+    return fallbackIsNewer ? fallback : proposed;
   }
 
   private static @Nullable Membership read(Path file, Membership inFile) {

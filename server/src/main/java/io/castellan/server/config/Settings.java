@@ -19,14 +19,14 @@ public final class Settings {
   private final ConfigTable table;
   private final Map<String, String> originals;
   private final Function<ConfigKey, @Nullable String> defaults;
-  private final ConfigFileDiagnostics notes;
+  private final ConfigFileDiagnostics diagnostics;
 
   private Settings(
       ConfigTable table,
       Map<String, String> originals,
       Function<ConfigKey, @Nullable String> defaults,
-      ConfigFileDiagnostics notes) {
-    this.notes = notes;
+      ConfigFileDiagnostics diagnostics) {
+    this.diagnostics = diagnostics;
     this.table = table;
     this.originals = Collections.unmodifiableMap(new TreeMap<>(originals));
     this.defaults = defaults;
@@ -45,8 +45,8 @@ public final class Settings {
 
   /** Creates a config for values read from a file. */
   static Settings ofFile(
-      ConfigTable table, Map<String, String> originals, ConfigFileDiagnostics notes) {
-    return new Settings(table, originals, ConfigKey::defaultText, notes);
+      ConfigTable table, Map<String, String> originals, ConfigFileDiagnostics diagnostics) {
+    return new Settings(table, originals, ConfigKey::defaultText, diagnostics);
   }
 
   /** Creates a config whose defaults come from the given function. */
@@ -94,8 +94,8 @@ public final class Settings {
     return originals;
   }
 
-  ConfigFileDiagnostics notes() {
-    return notes;
+  ConfigFileDiagnostics diagnostics() {
+    return diagnostics;
   }
 
   /** Returns the table that defines the keys. */

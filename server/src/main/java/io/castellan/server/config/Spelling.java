@@ -13,19 +13,19 @@ final class Spelling {
    * least 2), or null.
    */
   static @Nullable String nearest(String unknown, Collection<String> names) {
-    String wanted = unknown.toLowerCase(Locale.ROOT);
-    int best = Math.max(2, wanted.length() / 3) + 1;
-    String found = null;
+    String lowerCase = unknown.toLowerCase(Locale.ROOT);
+    int bestDistance = Math.max(2, lowerCase.length() / 3) + 1;
+    String closest = null;
     for (String name : names) {
-      if (Math.abs(name.length() - wanted.length()) < best) {
-        int distance = distance(wanted, name.toLowerCase(Locale.ROOT));
-        if (distance < best) {
-          best = distance;
-          found = name;
+      if (Math.abs(name.length() - lowerCase.length()) < bestDistance) {
+        int distance = distance(lowerCase, name.toLowerCase(Locale.ROOT));
+        if (distance < bestDistance) {
+          bestDistance = distance;
+          closest = name;
         }
       }
     }
-    return found;
+    return closest;
   }
 
   /**

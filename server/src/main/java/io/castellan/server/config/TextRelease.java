@@ -19,14 +19,14 @@ public enum TextRelease {
   /** The full output of 3.6 and later. */
   R3_9("3.9", "3.9.6", Set.of());
 
-  private final String line;
+  private final String releaseLine;
   private final String version;
 
   @SuppressWarnings("ImmutableEnumChecker") // Set.of returns an immutable set.
   private final Set<String> unknownWords;
 
-  TextRelease(String line, String version, Set<String> unknownWords) {
-    this.line = line;
+  TextRelease(String releaseLine, String version, Set<String> unknownWords) {
+    this.releaseLine = releaseLine;
     this.version = version;
     this.unknownWords = unknownWords;
   }
@@ -47,14 +47,18 @@ public enum TextRelease {
   }
 
   static TextRelease parse(String key, String text) {
-    List<String> lines = new ArrayList<>();
+    List<String> releaseLines = new ArrayList<>();
     for (TextRelease release : values()) {
-      if (release.line.equals(text)) {
+      if (release.releaseLine.equals(text)) {
         return release;
       }
-      lines.add(release.line);
+      releaseLines.add(release.releaseLine);
     }
     throw new ConfigException(
-        key + ": " + text + " is not a supported release. Use one of " + String.join(", ", lines));
+        key
+            + ": "
+            + text
+            + " is not a supported release. Use one of "
+            + String.join(", ", releaseLines));
   }
 }

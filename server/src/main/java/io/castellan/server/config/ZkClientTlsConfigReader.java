@@ -14,11 +14,11 @@ final class ZkClientTlsConfigReader {
   private static final String PREFIX = "zookeeper.ssl.";
 
   private final Settings settings;
-  private final Properties system;
+  private final Properties systemProperties;
 
-  private ZkClientTlsConfigReader(Settings settings, Properties system) {
+  private ZkClientTlsConfigReader(Settings settings, Properties systemProperties) {
     this.settings = settings;
-    this.system = system;
+    this.systemProperties = systemProperties;
   }
 
   /** Returns the TLS config, or null for a plaintext connection. */
@@ -26,8 +26,8 @@ final class ZkClientTlsConfigReader {
     return of(settings, System.getProperties());
   }
 
-  static @Nullable TlsSettings of(Settings settings, Properties system) {
-    return new ZkClientTlsConfigReader(settings, system).read();
+  static @Nullable TlsSettings of(Settings settings, Properties systemProperties) {
+    return new ZkClientTlsConfigReader(settings, systemProperties).read();
   }
 
   private @Nullable TlsSettings read() {
@@ -53,7 +53,7 @@ final class ZkClientTlsConfigReader {
             verifiesHostName(),
             false,
             reverseLookup,
-            ZooTls.nameRules(system.getProperty(ZooTls.FIPS_MODE), reverseLookup)),
+            ZooTls.nameRules(systemProperties.getProperty(ZooTls.FIPS_MODE), reverseLookup)),
         new TlsSettings.Revocation(
             Boolean.parseBoolean(value("crl.enable", PREFIX + "crl")),
             Boolean.parseBoolean(value("ocsp.enable", PREFIX + "ocsp"))),
@@ -91,7 +91,7 @@ final class ZkClientTlsConfigReader {
    * empty string, in that order.
    */
   private String value(String key, String property) {
-    String text = settings.isSet(PREFIX + key) ? null : system.getProperty(property);
+    String text = settings.isSet(PREFIX + key) ? null : systemProperties.getProperty(property);
     if (text == null) {
       text = settings.text(PREFIX + key);
     }
@@ -99,6 +99,6 @@ final class ZkClientTlsConfigReader {
   }
 
   private String property(String name) {
-    return system.getProperty(PREFIX + name, "").trim();
+    return systemProperties.getProperty(PREFIX + name, "").trim();
   }
 }

@@ -76,8 +76,8 @@ public final class ZkDynamicConfigFile {
     for (LenientPropertiesParser.Entry entry :
         LenientPropertiesParser.parse(text, ConfigValueSyntax::ofZooKeeper)) {
       String key = entry.key();
-      boolean port = key.equals("clientPort") || key.equals("clientPortAddress");
-      if (isReplacedByDynamicFile(key) || (portInLine && port)) {
+      boolean isClientPortKey = key.equals("clientPort") || key.equals("clientPortAddress");
+      if (isReplacedByDynamicFile(key) || (portInLine && isClientPortKey)) {
         kept.addAll(text.lines().subList(next, entry.line() - 1));
         next = entry.lastLine();
       }

@@ -52,9 +52,15 @@ public record ZooCfg(
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
       LiteralConfigFallbackResolver.resolveZooKeeper(source);
-      ZkDynamicConfigFile.Contents found = ZkDynamicConfigFile.load(file, source);
-      ConfigFileDiagnostics notes = source.notes(PRODUCT, null);
-      return of(source.values(), found, systemProperties, file, source.textWithoutSecrets(), notes);
+      ZkDynamicConfigFile.Contents dynamicConfig = ZkDynamicConfigFile.load(file, source);
+      ConfigFileDiagnostics diagnostics = source.diagnostics(PRODUCT, null);
+      return of(
+          source.values(),
+          dynamicConfig,
+          systemProperties,
+          file,
+          source.textWithoutSecrets(),
+          diagnostics);
     } catch (ConfigException e) {
       throw source.failure(String.valueOf(e.getMessage()), ZooCfgSystemPropertyMerger::suggestKey);
     } catch (InvalidPathException e) {
@@ -68,29 +74,29 @@ public record ZooCfg(
    * @throws ConfigException with a one-line message that names the key
    */
   public static ZooCfg of(Map<String, String> entries, Map<String, String> systemProperties) {
-    ZkDynamicConfigFile.Contents found =
+    ZkDynamicConfigFile.Contents dynamicConfig =
         new ZkDynamicConfigFile.Contents(Membership.of(entries), null);
-    return of(entries, found, systemProperties, null, "", ConfigFileDiagnostics.NONE);
+    return of(entries, dynamicConfig, systemProperties, null, "", ConfigFileDiagnostics.NONE);
   }
 
   private static ZooCfg of(
       Map<String, String> entries,
-      ZkDynamicConfigFile.Contents found,
+      ZkDynamicConfigFile.Contents dynamicConfig,
       Map<String, String> systemProperties,
       @Nullable Path file,
       String text,
-      ConfigFileDiagnostics notes) {
-    ZooCfgSystemPropertyMerger keys =
-        new ZooCfgSystemPropertyMerger(entries, systemProperties, notes);
-    List<String> warnings = new ArrayList<>(notes.warnings());
-    Settings settings = Settings.of(ConfigTable.zoo(), keys.values());
-    List<ServerLine> servers = found.membership().servers();
+      ConfigFileDiagnostics diagnostics) {
+    ZooCfgSystemPropertyMerger merger =
+        new ZooCfgSystemPropertyMerger(entries, systemProperties, diagnostics);
+    List<String> warnings = new ArrayList<>(diagnostics.warnings());
+    Settings settings = Settings.of(ConfigTable.zoo(), merger.values());
+    List<ServerLine> servers = dynamicConfig.membership().servers();
     ZooDisk disk = ZooDisk.of(settings);
     ZooEnsemble ensemble =
         ZooEnsemble.of(
             settings,
-            found.membership(),
-            PendingReconfigFallbackFile.latestProposal(found, disk.dataDir()),
+            dynamicConfig.membership(),
+            PendingReconfigFallbackFile.latestProposal(dynamicConfig, disk.dataDir()),
             disk.dataDir(),
             warnings::add);
     ZooTls tls = ZooTls.of(settings);
@@ -115,6 +121,6 @@ public record ZooCfg(
         ensemble,
         file,
         text,
-        keys.report(warnings));
+        merger.report(warnings));
   }
 }

@@ -33,7 +33,7 @@ final class ZooCfgSystemPropertyMerger {
   private final Map<String, String> values = new TreeMap<>();
   private final Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
   private final List<String> unknown = new ArrayList<>();
-  private final ConfigFileDiagnostics notes;
+  private final ConfigFileDiagnostics diagnostics;
 
   ZooCfgSystemPropertyMerger(Map<String, String> entries, Map<String, String> systemProperties) {
     this(entries, systemProperties, ConfigFileDiagnostics.NONE);
@@ -42,8 +42,8 @@ final class ZooCfgSystemPropertyMerger {
   ZooCfgSystemPropertyMerger(
       Map<String, String> entries,
       Map<String, String> systemProperties,
-      ConfigFileDiagnostics notes) {
-    this.notes = notes;
+      ConfigFileDiagnostics diagnostics) {
+    this.diagnostics = diagnostics;
     entries.forEach((name, value) -> addLine(name, value.trim()));
     systemProperties.forEach((name, value) -> addProperty(name, value.trim()));
   }
@@ -108,7 +108,7 @@ final class ZooCfgSystemPropertyMerger {
     } else {
       unknown.add(
           asWritten.equals(name)
-              ? notes.unknownKey(name, suggestKey(name))
+              ? diagnostics.unknownKey(name, suggestKey(name))
               : ConfigFileDiagnostics.NONE
                   .unknownKey(PREFIX + name, table.nearest(PREFIX + name))
                   .replaceFirst("unknown key ", "unknown system property -D"));

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 public record ZooListener(String host, int port, int backlog, boolean tcpKeepAlive) {
   static ZooListener of(Settings settings, List<ServerLine> servers, ZooTls tls) {
     String address = settings.getString("clientPortAddress");
-    ServerLine.@Nullable Client inLine = servers.isEmpty() ? null : servers.get(0).client();
-    boolean given = settings.text("clientPort") != null || inLine != null;
-    if (!given && (address != null || tls.port() < 0)) {
+    ServerLine.@Nullable Client serverLineClient =
+        servers.isEmpty() ? null : servers.get(0).client();
+    boolean portConfigured = settings.text("clientPort") != null || serverLineClient != null;
+    if (!portConfigured && (address != null || tls.port() < 0)) {
       throw new ConfigException(
           address == null
               ? "clientPort is not set. Add a line such as clientPort=2181"
@@ -24,21 +25,21 @@ public record ZooListener(String host, int port, int backlog, boolean tcpKeepAli
                   + " clientPort=2181");
     }
     int port =
-        !given
+        !portConfigured
             ? -1
-            : inLine != null && settings.text("clientPort") == null
-                ? inLine.port()
+            : serverLineClient != null && settings.text("clientPort") == null
+                ? serverLineClient.port()
                 : settings.getInt("clientPort");
-    if (inLine != null && inLine.port() != port) {
+    if (serverLineClient != null && serverLineClient.port() != port) {
       throw new ConfigException(
           "clientPort: "
               + port
               + " differs from the client port "
-              + inLine.port()
+              + serverLineClient.port()
               + " in this server's server line. Make them equal, or remove clientPort");
     }
     return new ZooListener(
-        address != null ? address : inLine != null ? inLine.host() : "",
+        address != null ? address : serverLineClient != null ? serverLineClient.host() : "",
         port,
         settings.getInt("clientPortListenBacklog"),
         settings.getBoolean("zookeeper.clientTcpKeepAlive"));

@@ -102,10 +102,10 @@ public record ZooTls(
    * Rejects a TLS port without a key store, which would accept connections and fail every
    * handshake.
    */
-  static void requireKeyStore(String port, TlsSettings tls) {
+  static void requireKeyStore(String portKey, TlsSettings tls) {
     if (!tls.keys().isGiven()) {
       throw new ConfigException(
-          port
+          portKey
               + " enables TLS, but no key store is configured. Set "
               + tls.keys().key()
               + ".location");
@@ -125,7 +125,7 @@ public record ZooTls(
               + "context.supplier.class is set, but Castellan cannot load Apache ZooKeeper plugins."
               + " Remove the key and configure a key store and a trust store");
     }
-    boolean names = flag(settings, prefix + "hostnameVerification", true);
+    boolean verifyHostNames = flag(settings, prefix + "hostnameVerification", true);
     boolean reverseLookup = flag(settings, prefix + "allowReverseDnsLookup", prefix.equals(QUORUM));
     String protocol = settings.getString(prefix + "protocol");
     List<String> protocols = settings.getList(prefix + "enabledProtocols");
@@ -138,8 +138,8 @@ public record ZooTls(
         settings.getList(prefix + "ciphersuites"),
         clientCertificates(settings.getString(prefix + "clientAuth")),
         new TlsSettings.Names(
-            names,
-            names
+            verifyHostNames,
+            verifyHostNames
                 && flag(
                     settings, prefix + "clientHostnameVerification", verifyClientHostsByDefault),
             reverseLookup,

@@ -109,8 +109,8 @@ final class MapDbKeyValueStore implements RebuildableKeyValueStore {
     }
 
     @Override
-    public void forEach(BiConsumer<byte[], byte[]> each) {
-      map.forEach(each);
+    public void forEach(BiConsumer<byte[], byte[]> action) {
+      map.forEach(action);
     }
 
     @Override

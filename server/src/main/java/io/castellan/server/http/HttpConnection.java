@@ -59,8 +59,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final int HEAD_CHUNK_BYTES = 512;
 
   private final Channel channel;
-  private final InboundBackpressureHandler gate;
-  private final HttpRequestHandler service;
+  private final InboundBackpressureHandler backpressure;
+  private final HttpRequestHandler requestHandler;
   private @Nullable HttpRequestContext current;
   private @Nullable HttpBodyConsumer body;
   private boolean bodyEnded;
@@ -73,14 +73,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private final Deque<Object> pendingMessages = new ArrayDeque<>();
 
-  HttpConnection(Channel channel, HttpRequestHandler service) {
+  HttpConnection(Channel channel, HttpRequestHandler requestHandler) {
     this.channel = channel;
-    this.service = service;
-    this.gate = new InboundBackpressureHandler(channel, this::nextChunkBytes);
+    this.requestHandler = requestHandler;
+    this.backpressure = new InboundBackpressureHandler(channel, this::nextChunkBytes);
   }
 
-  InboundBackpressureHandler gate() {
-    return gate;
+  InboundBackpressureHandler backpressure() {
+    return backpressure;
   }
 
   private int nextChunkBytes(ByteBuf input) {
@@ -128,7 +128,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         ReferenceCountUtil.release(message);
       }
     }
-    gate.setPaused(isBusy());
+    backpressure.setPaused(isBusy());
     if (inputDrained && !isBusy()) {
       // The client has stopped sending, and either all responses are sent or its last request is
       // incomplete.
@@ -138,7 +138,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private void close() {
     closing = true;
-    gate.closeAfterWrites();
+    backpressure.closeAfterWrites();
   }
 
   private boolean isBusy() {
@@ -150,16 +150,16 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       reject(HttpResponseStatus.BAD_REQUEST);
       return;
     }
-    HttpRequestContext call;
+    HttpRequestContext requestContext;
     try {
-      call = new HttpRequestContext(this, request);
+      requestContext = new HttpRequestContext(this, request);
     } catch (IllegalArgumentException malformedUri) {
       reject(HttpResponseStatus.BAD_REQUEST);
       return;
     }
-    current = call;
-    bodyEnded = !call.hasBody();
-    service.handle(call);
+    current = requestContext;
+    bodyEnded = !requestContext.hasBody();
+    requestHandler.handle(requestContext);
   }
 
   private void reject(HttpResponseStatus status) {
@@ -204,16 +204,16 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     processPending();
   }
 
-  void receive(HttpRequestContext call, HttpBodyConsumer consumer) {
+  void receive(HttpRequestContext requestContext, HttpBodyConsumer consumer) {
     runOnEventLoop(
-        call,
+        requestContext,
         () -> {
           if (bodyEnded) {
             consumer.onEnd();
             return;
           }
           body = consumer;
-          if (call.expectsContinue()) {
+          if (requestContext.expectsContinue()) {
             channel.writeAndFlush(
                 new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
           }
@@ -223,46 +223,52 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   void respond(
-      HttpRequestContext call,
+      HttpRequestContext requestContext,
       int status,
       @Nullable String contentType,
       Map<String, String> headers,
       ByteBuf content) {
     runOnEventLoop(
-        call,
+        requestContext,
         () -> {
           var response =
               new DefaultFullHttpResponse(
                   HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), content);
           boolean keepAlive =
-              setHeaders(call, response, contentType, headers, content.readableBytes());
-          afterWrite(call, channel.writeAndFlush(response), keepAlive);
+              setHeaders(requestContext, response, contentType, headers, content.readableBytes());
+          afterWrite(requestContext, channel.writeAndFlush(response), keepAlive);
         },
         content::release);
   }
 
   void respondWithFile(
-      HttpRequestContext call, String contentType, Map<String, String> headers, Path file) {
+      HttpRequestContext requestContext,
+      String contentType,
+      Map<String, String> headers,
+      Path file) {
     runOnEventLoop(
-        call,
+        requestContext,
         () -> {
           try {
-            FileChannel open = FileChannel.open(file, StandardOpenOption.READ);
-            long size = open.size();
+            FileChannel fileChannel = FileChannel.open(file, StandardOpenOption.READ);
+            long size = fileChannel.size();
             HttpResponse response =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
-            boolean keepAlive = setHeaders(call, response, contentType, headers, size);
+            boolean keepAlive = setHeaders(requestContext, response, contentType, headers, size);
             channel.write(response);
-            if (call.method().equals(HttpMethod.HEAD.name())) {
-              open.close();
+            if (requestContext.method().equals(HttpMethod.HEAD.name())) {
+              fileChannel.close();
             } else {
               // TLS cannot use zero-copy transfer.
               channel.write(
                   tls() == null
-                      ? new DefaultFileRegion(open, 0, size)
-                      : new ChunkedNioFile(open, 0, size, FILE_CHUNK_BYTES));
+                      ? new DefaultFileRegion(fileChannel, 0, size)
+                      : new ChunkedNioFile(fileChannel, 0, size, FILE_CHUNK_BYTES));
             }
-            afterWrite(call, channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT), keepAlive);
+            afterWrite(
+                requestContext,
+                channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT),
+                keepAlive);
           } catch (IOException e) {
             log.error("Failed to send a file over HTTP file={}", file, e);
             channel.close();
@@ -273,7 +279,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Sets the response headers and returns whether the connection stays open. */
   private boolean setHeaders(
-      HttpRequestContext call,
+      HttpRequestContext requestContext,
       HttpResponse response,
       @Nullable String contentType,
       Map<String, String> headers,
@@ -286,22 +292,23 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (tls() != null) {
       response.headers().set("Strict-Transport-Security", STRICT_TRANSPORT);
     }
-    boolean keepAlive = call.keepAlive() && bodyEnded;
+    boolean keepAlive = requestContext.keepAlive() && bodyEnded;
     HttpUtil.setKeepAlive(response.headers(), HttpVersion.HTTP_1_1, keepAlive);
     return keepAlive;
   }
 
-  private void afterWrite(HttpRequestContext call, ChannelFuture written, boolean keepAlive) {
+  private void afterWrite(
+      HttpRequestContext requestContext, ChannelFuture written, boolean keepAlive) {
     writingResponse = true;
     written.addListener(
         done -> {
           writingResponse = false;
-          call.end();
+          requestContext.end();
           if (!done.isSuccess()) {
             channel.close();
           } else if (!keepAlive) {
             close();
-          } else if (current == call) {
+          } else if (current == requestContext) {
             current = null;
             processPending();
           }
@@ -312,19 +319,20 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    * Runs an action for the current request on the event loop, or runs the fallback if that request
    * has already ended.
    */
-  private void runOnEventLoop(HttpRequestContext call, Runnable step, Runnable ifCallEnded) {
+  private void runOnEventLoop(
+      HttpRequestContext requestContext, Runnable action, Runnable ifRequestEnded) {
     Runnable checked =
         () -> {
-          if (current == call && channel.isActive()) {
-            step.run();
+          if (current == requestContext && channel.isActive()) {
+            action.run();
           } else {
-            ifCallEnded.run();
+            ifRequestEnded.run();
           }
         };
     if (channel.eventLoop().inEventLoop()) {
       checked.run();
     } else if (channel.eventLoop().isShuttingDown()) {
-      ifCallEnded.run();
+      ifRequestEnded.run();
     } else {
       channel.eventLoop().execute(checked);
     }

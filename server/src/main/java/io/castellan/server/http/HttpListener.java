@@ -30,9 +30,12 @@ public final class HttpListener implements AutoCloseable {
    * @throws IOException naming the address, if the port cannot be bound
    */
   public static HttpListener bind(
-      NettyTransport transport, InetSocketAddress address, long idleMs, HttpRequestHandler service)
+      NettyTransport transport,
+      InetSocketAddress address,
+      long idleMs,
+      HttpRequestHandler requestHandler)
       throws IOException {
-    return bind(transport, address, idleMs, null, service);
+    return bind(transport, address, idleMs, null, requestHandler);
   }
 
   /**
@@ -48,7 +51,7 @@ public final class HttpListener implements AutoCloseable {
       InetSocketAddress address,
       long idleMs,
       @Nullable ListenerTlsMode tls,
-      HttpRequestHandler service)
+      HttpRequestHandler requestHandler)
       throws IOException {
     return new HttpListener(
         ServerSocketListener.bind(
@@ -61,12 +64,12 @@ public final class HttpListener implements AutoCloseable {
                 if (tls != null) {
                   tls.prepare(channel, TlsHandshakeListener.NO_OP);
                 }
-                HttpConnection connection = new HttpConnection(channel, service);
+                HttpConnection connection = new HttpConnection(channel, requestHandler);
                 channel
                     .pipeline()
                     // Progress in writing a long response also counts as activity.
                     .addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
-                connection.gate().install(tls != null);
+                connection.backpressure().install(tls != null);
                 channel
                     .pipeline()
                     .addLast(new HttpServerCodec())

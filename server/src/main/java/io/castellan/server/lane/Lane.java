@@ -237,11 +237,11 @@ public final class Lane implements Executor, AutoCloseable {
    */
   private void drainInline() {
     int ran = 0;
-    int step;
+    int ranInBatch;
     do {
-      step = drain(0, MAX_INLINE_BATCH - ran, true);
-      ran += step;
-    } while (step > 0 && ran < MAX_INLINE_BATCH && !queue.isEmpty() && !threadWaitsForHold);
+      ranInBatch = drain(0, MAX_INLINE_BATCH - ran, true);
+      ran += ranInBatch;
+    } while (ranInBatch > 0 && ran < MAX_INLINE_BATCH && !queue.isEmpty() && !threadWaitsForHold);
   }
 
   /**

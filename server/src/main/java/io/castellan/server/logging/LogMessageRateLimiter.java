@@ -48,9 +48,9 @@ final class LogMessageRateLimiter {
       boolean shared =
           buckets.size() >= MAX_BUCKETS
               || format.length() > LogMessageSanitizingFilter.MAX_CLIENT_CHARS;
-      String kind = shared ? ANY_FORMAT : format;
-      Bucket created = new Bucket(logger, level, kind);
-      Bucket existing = buckets.putIfAbsent(logger.getName() + ' ' + kind, created);
+      String bucketFormat = shared ? ANY_FORMAT : format;
+      Bucket created = new Bucket(logger, level, bucketFormat);
+      Bucket existing = buckets.putIfAbsent(logger.getName() + ' ' + bucketFormat, created);
       bucket = existing == null ? created : existing;
     }
     long suppressed = bucket.acquire();

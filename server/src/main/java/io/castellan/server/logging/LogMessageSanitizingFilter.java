@@ -82,10 +82,10 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
    * @param limiter null for no rate limit
    */
   static void install(LoggerContext context, @Nullable LogMessageRateLimiter limiter) {
-    LogMessageSanitizingFilter guard = new LogMessageSanitizingFilter(limiter);
-    guard.setContext(context);
-    context.addListener(guard);
-    guard.onReset(context);
+    LogMessageSanitizingFilter filter = new LogMessageSanitizingFilter(limiter);
+    filter.setContext(context);
+    context.addListener(filter);
+    filter.onReset(context);
   }
 
   @Override

@@ -77,13 +77,13 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
   private static OutputStreamAppender<ILoggingEvent> startAppender(
       LoggerContext context, String name, OutputStreamAppender<ILoggingEvent> appender) {
-    LogLineLayout line = new LogLineLayout();
-    line.setContext(context);
-    line.start();
+    LogLineLayout layout = new LogLineLayout();
+    layout.setContext(context);
+    layout.start();
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(context);
     encoder.setCharset(StandardCharsets.UTF_8);
-    encoder.setLayout(line);
+    encoder.setLayout(layout);
     encoder.start();
     appender.setContext(context);
     appender.setName(name);

@@ -19,13 +19,13 @@ public final class ConcurrentSummaryMetric {
   /** Records a value. */
   public void add(long value) {
     long counted = Math.max(0, value);
-    AtomicLongArray seen = buckets.get();
-    if (seen == null) {
+    AtomicLongArray bucketCounts = buckets.get();
+    if (bucketCounts == null) {
       buckets.compareAndSet(null, new AtomicLongArray(HistogramBuckets.COUNT));
       add(counted);
       return;
     }
-    seen.getAndIncrement(HistogramBuckets.indexOf(counted));
+    bucketCounts.getAndIncrement(HistogramBuckets.indexOf(counted));
     sum.add(counted);
     min.accumulate(counted);
     max.accumulate(counted);
@@ -33,16 +33,16 @@ public final class ConcurrentSummaryMetric {
 
   /** Returns the statistics of all recorded values. */
   public SummaryMetricSnapshot read() {
-    AtomicLongArray now = buckets.get();
-    if (now == null) {
+    AtomicLongArray bucketCounts = buckets.get();
+    if (bucketCounts == null) {
       return SummaryMetricSnapshot.NONE;
     }
-    long[] seen = new long[now.length()];
+    long[] copy = new long[bucketCounts.length()];
     long count = 0;
-    for (int i = 0; i < seen.length; i++) {
-      seen[i] = now.get(i);
-      count += seen[i];
+    for (int i = 0; i < copy.length; i++) {
+      copy[i] = bucketCounts.get(i);
+      count += copy[i];
     }
-    return new SummaryMetricSnapshot(count, sum.sum(), min.get(), max.get(), seen);
+    return new SummaryMetricSnapshot(count, sum.sum(), min.get(), max.get(), copy);
   }
 }

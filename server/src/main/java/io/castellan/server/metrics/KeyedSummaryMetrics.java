@@ -26,9 +26,9 @@ public final class KeyedSummaryMetrics implements Metric {
    * this.
    */
   public @Nullable SummaryMetric of(String key) {
-    SummaryMetric known = byKey.get(key);
-    if (known != null || byKey.size() >= maxKeys) {
-      return known;
+    SummaryMetric existing = byKey.get(key);
+    if (existing != null || byKey.size() >= maxKeys) {
+      return existing;
     }
     SummaryMetric added = new SummaryMetric(key, detail);
     byKey.put(key, added);

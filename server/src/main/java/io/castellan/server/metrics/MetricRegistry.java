@@ -92,8 +92,10 @@ public final class MetricRegistry {
     List<MetricsSnapshot.Value> values = new ArrayList<>(gauges.size() + metrics.size());
     gauges.forEach(
         (name, gauge) -> {
-          Number now = gauge.slow ? null : gauge.value.get();
-          values.add(new MetricsSnapshot.GaugeValue(name, now == null ? gauge.value : () -> now));
+          Number currentValue = gauge.slow ? null : gauge.value.get();
+          values.add(
+              new MetricsSnapshot.GaugeValue(
+                  name, currentValue == null ? gauge.value : () -> currentValue));
         });
     gaugeSets.forEach(
         (name, set) -> values.add(new MetricsSnapshot.GaugeSetValue(name, set.get())));

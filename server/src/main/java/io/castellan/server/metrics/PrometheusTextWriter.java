@@ -20,8 +20,8 @@ public final class PrometheusTextWriter {
   private final StringBuilder text = new StringBuilder(16 * 1024);
 
   /** Adds a registry's metrics. */
-  public PrometheusTextWriter add(MetricsSnapshot reading) {
-    for (MetricsSnapshot.Value value : reading.values()) {
+  public PrometheusTextWriter add(MetricsSnapshot snapshot) {
+    for (MetricsSnapshot.Value value : snapshot.values()) {
       if (value instanceof MetricsSnapshot.GaugeValue gauge) {
         gauge(gauge.name(), gauge.name(), f -> f.accept("", gauge.value().get().doubleValue()));
       } else if (value instanceof MetricsSnapshot.GaugeSetValue set) {
@@ -91,13 +91,13 @@ public final class PrometheusTextWriter {
   }
 
   private void summary(
-      String name, String labels, double[] quantiles, SummaryMetricSnapshot reading) {
+      String name, String labels, double[] quantiles, SummaryMetricSnapshot snapshot) {
     for (double quantile : quantiles) {
-      double value = reading.count() == 0 ? Double.NaN : (double) reading.percentile(quantile);
+      double value = snapshot.count() == 0 ? Double.NaN : (double) snapshot.percentile(quantile);
       sample(name, labels + label("quantile", Double.toString(quantile)), value);
     }
-    sample(name + "_count", labels, (double) reading.count());
-    sample(name + "_sum", labels, (double) reading.sum());
+    sample(name + "_count", labels, (double) snapshot.count());
+    sample(name + "_sum", labels, (double) snapshot.sum());
   }
 
   private static double[] quantiles(SummaryMetric.Detail detail) {

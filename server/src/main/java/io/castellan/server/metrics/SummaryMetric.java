@@ -57,21 +57,21 @@ public final class SummaryMetric implements Metric {
       cells = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
       resetting = false;
     }
-    AtomicLongArray now = cells;
+    AtomicLongArray currentCells = cells;
     int bucket = FIRST_BUCKET + HistogramBuckets.indexOf(value);
-    if (bucket >= now.length()) {
-      now = grow(now);
+    if (bucket >= currentCells.length()) {
+      currentCells = grow(currentCells);
     }
-    long count = now.getPlain(COUNT);
-    if (count == 0 || value < now.getPlain(MIN)) {
-      now.setOpaque(MIN, value);
+    long count = currentCells.getPlain(COUNT);
+    if (count == 0 || value < currentCells.getPlain(MIN)) {
+      currentCells.setOpaque(MIN, value);
     }
-    if (count == 0 || value > now.getPlain(MAX)) {
-      now.setOpaque(MAX, value);
+    if (count == 0 || value > currentCells.getPlain(MAX)) {
+      currentCells.setOpaque(MAX, value);
     }
-    now.setOpaque(SUM, now.getPlain(SUM) + value * times);
-    now.setOpaque(bucket, now.getPlain(bucket) + times);
-    now.setOpaque(COUNT, count + times);
+    currentCells.setOpaque(SUM, currentCells.getPlain(SUM) + value * times);
+    currentCells.setOpaque(bucket, currentCells.getPlain(bucket) + times);
+    currentCells.setOpaque(COUNT, count + times);
   }
 
   /**
@@ -88,16 +88,20 @@ public final class SummaryMetric implements Metric {
 
   /** Returns the statistics since the last reset. */
   public SummaryMetricSnapshot read() {
-    AtomicLongArray now = cells;
-    if (resetting || now.getOpaque(COUNT) == 0) {
+    AtomicLongArray currentCells = cells;
+    if (resetting || currentCells.getOpaque(COUNT) == 0) {
       return SummaryMetricSnapshot.NONE;
     }
-    long[] buckets = new long[now.length() - FIRST_BUCKET];
+    long[] buckets = new long[currentCells.length() - FIRST_BUCKET];
     for (int i = 0; i < buckets.length; i++) {
-      buckets[i] = now.getOpaque(FIRST_BUCKET + i);
+      buckets[i] = currentCells.getOpaque(FIRST_BUCKET + i);
     }
     return new SummaryMetricSnapshot(
-        now.getOpaque(COUNT), now.getOpaque(SUM), now.getOpaque(MIN), now.getOpaque(MAX), buckets);
+        currentCells.getOpaque(COUNT),
+        currentCells.getOpaque(SUM),
+        currentCells.getOpaque(MIN),
+        currentCells.getOpaque(MAX),
+        buckets);
   }
 
   @Override

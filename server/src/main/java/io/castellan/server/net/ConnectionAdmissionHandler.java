@@ -21,7 +21,7 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final Logger log = LoggerFactory.getLogger(ConnectionAdmissionHandler.class);
 
-  private final ConnectionAcceptThrottle gate;
+  private final ConnectionAcceptThrottle throttle;
   private final Supplier<FileDescriptorBudget> descriptors;
   private final AtomicInteger open = new AtomicInteger();
   private long rejected;
@@ -29,8 +29,8 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
   private long warnedNanos;
 
   ConnectionAdmissionHandler(
-      ConnectionAcceptThrottle gate, Supplier<FileDescriptorBudget> descriptors) {
-    this.gate = gate;
+      ConnectionAcceptThrottle throttle, Supplier<FileDescriptorBudget> descriptors) {
+    this.throttle = throttle;
     this.descriptors = descriptors;
   }
 
@@ -53,7 +53,7 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
     // Pause accepting before calling the throttle, so that a concurrent resume by another thread is
     // not overwritten.
     ctx.channel().config().setAutoRead(false);
-    long waitMs = gate.onAccepted(connection);
+    long waitMs = throttle.onAccepted(connection);
     if (waitMs <= 0) {
       ctx.channel().config().setAutoRead(true);
     } else if (waitMs != ConnectionAcceptThrottle.UNTIL_OPENED) {
@@ -63,7 +63,7 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
   }
 
   private Priority priority() {
-    Priority listenerPriority = gate.priority();
+    Priority listenerPriority = throttle.priority();
     return listenerPriority != Priority.QUORUM
             && open.get() < FileDescriptorBudget.QUIET_CONNECTIONS
         ? Priority.QUIET_LISTENER

@@ -53,7 +53,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private static final long LINGER_MS = 2_000;
 
   private final Channel channel;
-  private final RequestBoundaryFinder framing;
+  private final RequestBoundaryFinder boundaryFinder;
   private final int readAheadBytes;
   private final ConnectionBufferBudget.Account account;
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(2);
@@ -79,14 +79,14 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private boolean hadLargeFlush;
 
   /** Creates the handler for one connection; {@link #install} adds it to the pipeline. */
-  public InboundBackpressureHandler(Channel channel, RequestBoundaryFinder framing) {
-    this(channel, framing, ConnectionBufferBudget.PROCESS);
+  public InboundBackpressureHandler(Channel channel, RequestBoundaryFinder boundaryFinder) {
+    this(channel, boundaryFinder, ConnectionBufferBudget.PROCESS);
   }
 
   InboundBackpressureHandler(
-      Channel channel, RequestBoundaryFinder framing, ConnectionBufferBudget budget) {
+      Channel channel, RequestBoundaryFinder boundaryFinder, ConnectionBufferBudget budget) {
     this.channel = channel;
-    this.framing = framing;
+    this.boundaryFinder = boundaryFinder;
     this.readAheadBytes = channel instanceof NioSocketChannel ? NIO_READ_AHEAD_BYTES : 0;
     this.account = budget.open(channel, this::backlogBytes);
   }
@@ -220,13 +220,13 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
     while (!paused && !turnOver && !closing) {
       LargeRequestPacer pacer =
-          framing.completesLargeRequest(input) ? LargeRequestPacer.of(ctx.executor()) : null;
+          boundaryFinder.completesLargeRequest(input) ? LargeRequestPacer.of(ctx.executor()) : null;
       turnDelayNanos = pacer == null ? 0 : pacer.waitNanos();
       if (turnDelayNanos > 0) {
         return false;
       }
       long largeStartNanos = pacer == null ? 0 : ctx.executor().ticker().nanoTime();
-      int bytes = framing.nextChunkBytes(input);
+      int bytes = boundaryFinder.nextChunkBytes(input);
       boolean last = bytes == input.readableBytes();
       // Avoid reading the clock for a request that arrives alone, which is the common case.
       boolean timed = turnChunks > 0 || !last;
@@ -371,7 +371,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
 
   private long backlogBytes() {
     // The decoder's buffer grows by doubling.
-    long decoderBytes = countsIncompleteRequest ? 2 * framing.incompleteBytes() : 0;
+    long decoderBytes = countsIncompleteRequest ? 2 * boundaryFinder.incompleteBytes() : 0;
     return unsentBytes()
         + queuedResponseBytes.getAsLong()
         + decoderBytes

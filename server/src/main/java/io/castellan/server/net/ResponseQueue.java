@@ -44,7 +44,7 @@ public final class ResponseQueue {
   private static final int CHUNK = 16;
 
   private final Channel channel;
-  private final InboundBackpressureHandler gate;
+  private final InboundBackpressureHandler backpressure;
   private final ToIntFunction<Object> memoryBytes;
   private final AtomicLong queuedBytes = new AtomicLong();
   private final int maxOutstanding;
@@ -68,7 +68,7 @@ public final class ResponseQueue {
   /**
    * Creates the queue for one connection.
    *
-   * @param gate the handler that pauses and resumes the connection's input
+   * @param backpressure the handler that pauses and resumes the connection's input
    * @param maxOutstanding the total weight of outstanding requests at which the input is paused
    *     until half of it has completed
    * @param maxOutstandingBytes the total size of outstanding requests at which the input is paused
@@ -77,20 +77,20 @@ public final class ResponseQueue {
    * @param pushExecutor runs the tasks that hand pushed messages to the connection's event loop
    */
   public ResponseQueue(
-      InboundBackpressureHandler gate,
+      InboundBackpressureHandler backpressure,
       int maxOutstanding,
       long maxOutstandingBytes,
       ToIntFunction<Object> memoryBytes,
       Consumer<Object> discard,
       Executor pushExecutor) {
-    this.gate = gate;
-    this.channel = gate.channel();
+    this.backpressure = backpressure;
+    this.channel = backpressure.channel();
     this.pushExecutor = pushExecutor;
     this.maxOutstanding = maxOutstanding;
     this.maxOutstandingBytes = maxOutstandingBytes;
     this.memoryBytes = memoryBytes;
     this.discard = discard;
-    gate.countQueuedResponses(queuedBytes::get);
+    backpressure.countQueuedResponses(queuedBytes::get);
   }
 
   /**
@@ -133,7 +133,7 @@ public final class ResponseQueue {
     inReadBurst = false;
     flush();
     if (queuedBytes.get() > 0) {
-      gate.onBacklogChanged();
+      backpressure.onBacklogChanged();
     }
   }
 
@@ -229,7 +229,7 @@ public final class ResponseQueue {
             && queuedBytes.get() < PAUSE_QUEUED_BYTES
             && outstandingBytes < maxOutstandingBytes
             && channel.isWritable();
-    gate.setPaused(!read);
+    backpressure.setPaused(!read);
   }
 
   private int countedBytes(@Nullable Object message) {
@@ -284,12 +284,12 @@ public final class ResponseQueue {
     }
     updatePaused();
     if (closeRequested && !closing) {
-      gate.closeIfStalled();
+      backpressure.closeIfStalled();
     }
     if (flushNeeded) {
       flush();
     } else {
-      gate.onBacklogChanged();
+      backpressure.onBacklogChanged();
     }
   }
 
@@ -350,7 +350,7 @@ public final class ResponseQueue {
   private void closeAfterWrites() {
     closing = true;
     flushNeeded = false;
-    gate.closeAfterWrites();
+    backpressure.closeAfterWrites();
   }
 
   /** One request's position in the response order. */

@@ -62,10 +62,10 @@ public final class ServerSocketListener implements AutoCloseable {
   public static ServerSocketListener bind(
       NettyTransport transport,
       InetSocketAddress address,
-      SocketOptions settings,
+      SocketOptions options,
       ChannelHandler initializer)
       throws IOException {
-    ServerSocketListener listener = bindPaused(transport, address, settings, initializer);
+    ServerSocketListener listener = bindPaused(transport, address, options, initializer);
     listener.accept();
     return listener;
   }
@@ -79,10 +79,10 @@ public final class ServerSocketListener implements AutoCloseable {
   public static ServerSocketListener bindPaused(
       NettyTransport transport,
       InetSocketAddress address,
-      SocketOptions settings,
+      SocketOptions options,
       ChannelHandler initializer)
       throws IOException {
-    return bindPaused(transport, address, settings, ConnectionAcceptThrottle.OPEN, initializer);
+    return bindPaused(transport, address, options, ConnectionAcceptThrottle.OPEN, initializer);
   }
 
   /**
@@ -94,8 +94,8 @@ public final class ServerSocketListener implements AutoCloseable {
   public static ServerSocketListener bindPaused(
       NettyTransport transport,
       InetSocketAddress address,
-      SocketOptions settings,
-      ConnectionAcceptThrottle gate,
+      SocketOptions options,
+      ConnectionAcceptThrottle throttle,
       ChannelHandler initializer)
       throws IOException {
     ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -107,21 +107,21 @@ public final class ServerSocketListener implements AutoCloseable {
             .option(ChannelOption.AUTO_READ, false)
             .option(ChannelOption.RECVBUF_ALLOCATOR, ACCEPT_ALLOCATOR)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(ChannelOption.SO_KEEPALIVE, settings.keepAlive())
+            .childOption(ChannelOption.SO_KEEPALIVE, options.keepAlive())
             .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
             .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
             .childOption(ChannelOption.RECVBUF_ALLOCATOR, RECEIVE_BUFFERS)
-            .handler(new ConnectionAdmissionHandler(gate, FileDescriptorBudget::ofProcess))
+            .handler(new ConnectionAdmissionHandler(throttle, FileDescriptorBudget::ofProcess))
             .childHandler(
                 new AcceptedChannelInitializer(connections, transport.security(), initializer));
-    if (settings.backlog() > 0) {
-      bootstrap.option(ChannelOption.SO_BACKLOG, settings.backlog());
+    if (options.backlog() > 0) {
+      bootstrap.option(ChannelOption.SO_BACKLOG, options.backlog());
     }
-    if (settings.sendBufferBytes() > 0) {
-      bootstrap.childOption(ChannelOption.SO_SNDBUF, settings.sendBufferBytes());
+    if (options.sendBufferBytes() > 0) {
+      bootstrap.childOption(ChannelOption.SO_SNDBUF, options.sendBufferBytes());
     }
-    if (settings.receiveBufferBytes() > 0) {
-      bootstrap.option(ChannelOption.SO_RCVBUF, settings.receiveBufferBytes());
+    if (options.receiveBufferBytes() > 0) {
+      bootstrap.option(ChannelOption.SO_RCVBUF, options.receiveBufferBytes());
     }
     var bound = bootstrap.bind(address).awaitUninterruptibly();
     if (!bound.isSuccess()) {

@@ -114,10 +114,10 @@ public final class BundledNativeLibraryLoader {
     return false;
   }
 
-  private static void withProperty(String property, Path directory, Runnable work) {
+  private static void withProperty(String property, Path directory, Runnable action) {
     String before = System.setProperty(property, directory.toString());
     try {
-      work.run();
+      action.run();
     } finally {
       if (before == null) {
         System.clearProperty(property);

@@ -67,14 +67,15 @@ final class HostVerifyingTrustManager extends X509ExtendedTrustManager {
     }
     boolean isAddress = NetUtil.createByteArrayFromIpAddressString(host) != null;
     boolean skipped = isAddress && !names.lookedUp();
-    String other = skipped ? host : lookUp(host, isAddress);
-    if (other.equals(host) || !ZkHostnameVerifier.matches(certificate, other, lenient)) {
+    String resolvedHost = skipped ? host : lookUp(host, isAddress);
+    if (resolvedHost.equals(host)
+        || !ZkHostnameVerifier.matches(certificate, resolvedHost, lenient)) {
       throw new CertificateException(
           "The certificate of "
               + certificate.getSubjectX500Principal().getName()
               + " does not match the host "
               + host
-              + (other.equals(host) ? "" : " or " + other)
+              + (resolvedHost.equals(host) ? "" : " or " + resolvedHost)
               + (skipped ? " (reverse DNS lookup is off, see ssl.allowReverseDnsLookup)" : ""));
     }
   }

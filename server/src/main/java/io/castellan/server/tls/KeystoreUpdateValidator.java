@@ -51,20 +51,21 @@ public final class KeystoreUpdateValidator {
 
   private static Set<String> subjects(List<X509Certificate> certificates) {
     Set<String> subjects = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    certificates.forEach(each -> subjects.add(each.getSubjectX500Principal().getName()));
+    certificates.forEach(
+        certificate -> subjects.add(certificate.getSubjectX500Principal().getName()));
     return subjects;
   }
 
   private static Set<String> alternativeNames(List<X509Certificate> certificates) {
     Set<String> names = new HashSet<>();
     for (X509Certificate certificate : certificates) {
-      Collection<List<?>> own;
+      Collection<List<?>> certificateNames;
       try {
-        own = certificate.getSubjectAlternativeNames();
+        certificateNames = certificate.getSubjectAlternativeNames();
       } catch (CertificateParsingException e) {
         throw new ConfigException("Keystore has a malformed certificate: " + e.getMessage());
       }
-      for (List<?> name : own == null ? List.<List<?>>of() : own) {
+      for (List<?> name : certificateNames == null ? List.<List<?>>of() : certificateNames) {
         if (name.get(1) instanceof String text) {
           names.add(text);
         }

@@ -29,12 +29,13 @@ public final class TlsContext {
   private static final long RELOAD_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final TlsSettings settings;
-  private final KeyStoreChangeDetector files;
+  private final KeyStoreChangeDetector changeDetector;
   private volatile SSLContext context;
 
-  private TlsContext(TlsSettings settings, KeyStoreChangeDetector files, SSLContext context) {
+  private TlsContext(
+      TlsSettings settings, KeyStoreChangeDetector changeDetector, SSLContext context) {
     this.settings = settings;
-    this.files = files;
+    this.changeDetector = changeDetector;
     this.context = context;
   }
 
@@ -44,8 +45,9 @@ public final class TlsContext {
    * @throws ConfigException with a one-line message that names the key and any file involved
    */
   public static TlsContext open(TlsSettings settings) {
-    KeyStoreChangeDetector files = new KeyStoreChangeDetector(settings, RELOAD_CHECK_NANOS);
-    TlsContext tls = new TlsContext(settings, files, SslContextFactory.create(settings));
+    KeyStoreChangeDetector changeDetector =
+        new KeyStoreChangeDetector(settings, RELOAD_CHECK_NANOS);
+    TlsContext tls = new TlsContext(settings, changeDetector, SslContextFactory.create(settings));
     tls.checkProtocolsAndCiphers();
     return tls;
   }
@@ -55,16 +57,23 @@ public final class TlsContext {
    * handshake.
    */
   private void checkProtocolsAndCiphers() {
-    SSLParameters known = context.getSupportedSSLParameters();
-    check("protocol", settings.protocols(), List.of(known.getProtocols()));
-    check("cipher suite", settings.cipherSuites(), List.of(known.getCipherSuites()));
+    SSLParameters supported = context.getSupportedSSLParameters();
+    check("protocol", settings.protocols(), List.of(supported.getProtocols()));
+    check("cipher suite", settings.cipherSuites(), List.of(supported.getCipherSuites()));
   }
 
-  private void check(String kind, List<String> wanted, List<String> known) {
-    for (String name : wanted) {
-      if (!known.contains(name)) {
+  private void check(String kind, List<String> configured, List<String> supported) {
+    for (String name : configured) {
+      if (!supported.contains(name)) {
         throw new ConfigException(
-            settings.keys().key() + ": unknown " + kind + " " + name + " (known: " + known + ")");
+            settings.keys().key()
+                + ": unknown "
+                + kind
+                + " "
+                + name
+                + " (known: "
+                + supported
+                + ")");
       }
     }
   }
@@ -146,10 +155,10 @@ public final class TlsContext {
   }
 
   private SSLContext current() {
-    if (settings.reloads() && files.haveChanged()) {
+    if (settings.reloads() && changeDetector.haveChanged()) {
       try {
         context = SslContextFactory.create(settings);
-        log.info("Reloaded the TLS key store and trust store files={}", files);
+        log.info("Reloaded the TLS key store and trust store files={}", changeDetector);
       } catch (ConfigException e) {
         log.error(
             "Failed to reload the changed TLS stores, continuing with the old ones: {}",

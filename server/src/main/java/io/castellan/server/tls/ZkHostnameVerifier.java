@@ -57,18 +57,18 @@ final class ZkHostnameVerifier {
    * label.
    */
   static boolean matchesName(String pattern, String host) {
-    String wanted = withoutDot(pattern.toLowerCase(Locale.ROOT));
-    String given = withoutDot(host.toLowerCase(Locale.ROOT));
-    int star = wanted.indexOf('*');
+    String normalizedPattern = withoutDot(pattern.toLowerCase(Locale.ROOT));
+    String normalizedHost = withoutDot(host.toLowerCase(Locale.ROOT));
+    int star = normalizedPattern.indexOf('*');
     if (star < 0) {
-      return wanted.equals(given);
+      return normalizedPattern.equals(normalizedHost);
     }
-    String suffix = wanted.substring(star + 1);
-    int end = given.length() - suffix.length();
+    String suffix = normalizedPattern.substring(star + 1);
+    int end = normalizedHost.length() - suffix.length();
     return end >= star
-        && given.startsWith(wanted.substring(0, star))
-        && given.endsWith(suffix)
-        && !given.substring(star, end).contains(".");
+        && normalizedHost.startsWith(normalizedPattern.substring(0, star))
+        && normalizedHost.endsWith(suffix)
+        && !normalizedHost.substring(star, end).contains(".");
   }
 
   private static String withoutDot(String name) {

@@ -32,7 +32,7 @@ final class QuorumPeerConfigFactory {
             ensemble.membership(),
             proposed == null ? ensemble.membership() : proposed,
             reconfigEnabled),
-        reconfigEnabled ? membershipFiles(config) : null,
+        reconfigEnabled ? dynamicConfigWriter(config) : null,
         config.roles(),
         new ZabLeaderConfig(
             new QuorumTimeouts(
@@ -63,16 +63,16 @@ final class QuorumPeerConfigFactory {
             Math.max(MIN_LEARNER_PACKET_BYTES, 2L * maxRequestBytes));
   }
 
-  private static @Nullable ZkDynamicConfigFileWriter membershipFiles(ZooCfg config) {
+  private static @Nullable ZkDynamicConfigFileWriter dynamicConfigWriter(ZooCfg config) {
     Path file = config.file();
     if (file == null) {
       return null;
     }
-    ZkDynamicConfigFileWriter files = new ZkDynamicConfigFileWriter(file, config.disk().dataDir());
+    ZkDynamicConfigFileWriter writer = new ZkDynamicConfigFileWriter(file, config.disk().dataDir());
     if (config.settings().text("dynamicConfigFile") == null) {
       // back up the operator's static config file before it is first rewritten
-      files.backUp();
+      writer.backUp();
     }
-    return files;
+    return writer;
   }
 }

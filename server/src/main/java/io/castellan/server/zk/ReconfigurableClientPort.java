@@ -19,7 +19,7 @@ final class ReconfigurableClientPort implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ReconfigurableClientPort.class);
 
   private final NettyTransport transport;
-  private final ServerSocketListener.SocketOptions settings;
+  private final ServerSocketListener.SocketOptions socketOptions;
   private final ChannelHandler channelInitializer;
 
   /** Every listener bound so far. Only the last one accepts connections. */
@@ -31,18 +31,19 @@ final class ReconfigurableClientPort implements AutoCloseable {
   ReconfigurableClientPort(
       NettyTransport transport,
       InetSocketAddress address,
-      ServerSocketListener.SocketOptions settings,
+      ServerSocketListener.SocketOptions socketOptions,
       ChannelHandler channelInitializer)
       throws IOException {
     this.transport = transport;
-    this.settings = settings;
+    this.socketOptions = socketOptions;
     this.channelInitializer = channelInitializer;
     this.address = address;
     open(address);
   }
 
   private void open(InetSocketAddress bindAddress) throws IOException {
-    listeners.add(ServerSocketListener.bind(transport, bindAddress, settings, channelInitializer));
+    listeners.add(
+        ServerSocketListener.bind(transport, bindAddress, socketOptions, channelInitializer));
     if (closed) {
       close(); // close() was called while the port was being bound
     }

@@ -53,7 +53,7 @@ final class ZkClientPortListener implements AutoCloseable {
   static ZkClientPortListener bind(
       NettyTransport transport,
       ZkClientPortConfig ports,
-      ServerSocketListener.SocketOptions settings,
+      ServerSocketListener.SocketOptions socketOptions,
       int maxFrameBytes)
       throws IOException {
     ZkClientPortListener listener = new ZkClientPortListener(maxFrameBytes);
@@ -61,14 +61,17 @@ final class ZkClientPortListener implements AutoCloseable {
       if (ports.plain() != null) {
         listener.plain =
             new ReconfigurableClientPort(
-                transport, ports.plain(), settings, listener.channelInitializer(ports.plainTls()));
+                transport,
+                ports.plain(),
+                socketOptions,
+                listener.channelInitializer(ports.plainTls()));
       }
       if (ports.secure() != null) {
         listener.secure =
             ServerSocketListener.bind(
                 transport,
                 ports.secure(),
-                settings,
+                socketOptions,
                 listener.channelInitializer(ports.secureTls()));
       }
       listener.local = InProcessListener.bind("zookeeper", listener.channelInitializer(null));

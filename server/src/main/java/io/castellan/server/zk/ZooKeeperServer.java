@@ -127,14 +127,15 @@ public final class ZooKeeperServer implements AutoCloseable {
   /**
    * The components that take a request from a client to the transaction log and the data tree.
    *
-   * @param planners creates a {@link ZkTxnPreparer} that uses the given role's session validator
+   * @param preparerFactory creates a {@link ZkTxnPreparer} that uses the given role's session
+   *     validator
    */
   private record Pipeline(
       ZkWritePipeline ensemble,
       ZkServerConnectionRegistry clients,
       ZkSnapshotScheduler snapshots,
       ZkAclChecker acls,
-      Function<ZkSessionValidator, ZkTxnPreparer> planners) {}
+      Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory) {}
 
   private ZooKeeperServer(
       ZooCfg config, NettyTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
@@ -200,7 +201,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     ZkAdminServicesLifecycle services =
         resources.add(new ZkAdminServicesLifecycle(admin, transport));
     services.startPauseMonitor(config.monitoring(), clock, onFailure);
-    DataTreeOptions treeOptions = storage.tree().image().rules();
+    DataTreeOptions treeOptions = storage.tree().image().options();
     lanes.start();
 
     // Network: serve clients.
@@ -264,35 +265,35 @@ public final class ZooKeeperServer implements AutoCloseable {
     SessionTracker sessions = new SessionTracker(config.sessions().tickTimeMs());
     ZkAclChecker acls =
         new ZkAclChecker(config.auth().skipAcl(), ZkAuthSchemeFactory.of(config.auth()));
-    ZkTxnPreparerConfig plannerConfig =
+    ZkTxnPreparerConfig preparerConfig =
         new ZkTxnPreparerConfig(
             config.disk().closeSessionTxn(),
             config.writes().reconfigEnabled(),
             config.writes().enforceQuota(),
             requestLimits);
-    Function<ZkSessionValidator, ZkTxnPreparer> planners =
-        check -> new ZkTxnPreparer(acls, check, plannerConfig);
+    Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory =
+        check -> new ZkTxnPreparer(acls, check, preparerConfig);
     ZkStandaloneRole role =
         new ZkStandaloneRole(
-            planners.apply(session -> ZkWritePipeline.check(sessions, session)),
+            preparerFactory.apply(session -> ZkWritePipeline.check(sessions, session)),
             storage.tree(),
             new LeaderSessionTrackerAdapter(sessions, clock));
     ZkSnapshotScheduler snapshots =
         new ZkSnapshotScheduler(
             lanes.snapshot(),
             image -> storage.directories().writeSnapshot(image, lanes.snapshot()::hasPendingWork),
-            metrics.store());
+            metrics.snapshots());
     TxnLogAppender appender = createAppender(storage.directories(), lanes.txnLog());
     ZkWritePipeline ensemble =
         new ZkWritePipeline(
             lanes.ensemble(), storage.tree(), sessions, role, appender, snapshots, metrics);
     ZkServerConnectionRegistry clients = createClientRegistry(ensemble, acls, requestLimits);
     ensemble.setClients(clients);
-    return new Pipeline(ensemble, clients, snapshots, acls, planners);
+    return new Pipeline(ensemble, clients, snapshots, acls, preparerFactory);
   }
 
   private TxnLogAppender createAppender(ZkDataDirectories directories, Lane txnLogLane) {
-    ZkSnapshotThresholdPolicy trigger =
+    ZkSnapshotThresholdPolicy snapshotPolicy =
         new ZkSnapshotThresholdPolicy(
             config.disk().snapCount(),
             config.disk().snapSizeLimitKib() * KIB,
@@ -300,16 +301,16 @@ public final class ZooKeeperServer implements AutoCloseable {
     return new TxnLogAppender(
         txnLogLane,
         directories.log(),
-        trigger,
+        snapshotPolicy,
         new GroupCommitPolicy(config.flush()),
-        metrics.log());
+        metrics.txnLog());
   }
 
   private ZkServerConnectionRegistry createClientRegistry(
       ZkWritePipeline ensemble, ZkAclChecker acls, ZkRequestLimits requestLimits) {
     ZooEnsemble ensembleConfig = config.ensemble();
     ZooAuth.Required required = config.auth().required();
-    ZkSessionAuthThrottleConfig policy =
+    ZkSessionAuthThrottleConfig sessionConfig =
         new ZkSessionAuthThrottleConfig(
             config.sessions().minTimeoutMs(),
             config.sessions().maxTimeoutMs(),
@@ -322,7 +323,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     long serverId = ensembleConfig == null ? STANDALONE_SERVER_ID : ensembleConfig.own().id();
     ZkServerConnectionRegistry clients =
         new ZkServerConnectionRegistry(
-            ensemble, policy, new SessionIdGenerator(serverId, clock.wallClockMs()));
+            ensemble, sessionConfig, new SessionIdGenerator(serverId, clock.wallClockMs()));
     if (audit != null) {
       clients.audit(audit);
     }
@@ -354,7 +355,8 @@ public final class ZooKeeperServer implements AutoCloseable {
             peerConfig,
             new QuorumPeerDiskStateManager(ensemble, lanes.snapshot(), store),
             historyLane,
-            new RoleFactory(ensemble, peerConfig, storage.committedLog(), pipeline.planners()),
+            new RoleFactory(
+                ensemble, peerConfig, storage.committedLog(), pipeline.preparerFactory()),
             quorumMetrics,
             quorumTransport));
   }
@@ -407,7 +409,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private void joinEnsemble(QuorumPeer peer, ZooEnsemble ensembleConfig, Lanes lanes)
       throws IOException {
     peer.open(ensembleConfig.own(), ensembleConfig.bindRetries());
-    ZkClientPortListener ports = boundListener();
+    ZkClientPortListener clientPortListener = boundListener();
     Lane lane = lanes.ensemble();
     Lane adminLane = lanes.admin();
     lane.execute(
@@ -416,7 +418,7 @@ public final class ZooKeeperServer implements AutoCloseable {
               ownServer ->
                   adminLane.execute(
                       () -> {
-                        ports.rebind(ownServer.client());
+                        clientPortListener.rebind(ownServer.client());
                         peer.movePorts(ownServer, adminLane);
                       }));
           peer.start();
@@ -446,7 +448,7 @@ public final class ZooKeeperServer implements AutoCloseable {
    * that still holds the port may still be writing to the log.
    */
   private void bindClientPorts() throws IOException {
-    ServerSocketListener.SocketOptions socket =
+    ServerSocketListener.SocketOptions socketOptions =
         new ServerSocketListener.SocketOptions(
             config.listener().backlog(), -1, -1, config.listener().tcpKeepAlive());
     listener =
@@ -454,7 +456,7 @@ public final class ZooKeeperServer implements AutoCloseable {
             ZkClientPortListener.bind(
                 transport,
                 ZkClientPortConfig.of(config),
-                socket,
+                socketOptions,
                 config.limits().maxRequestBytes()));
   }
 

@@ -128,17 +128,17 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
         throw new SaslException("the server returned error " + header.err());
       }
       byte[] challenge = Sasl.Response.read(reader).token();
-      byte[] next =
+      byte[] nextToken =
           exchange.isComplete() || challenge == null
               ? EMPTY_TOKEN
               : exchange.evaluateChallenge(challenge);
-      if (exchange.isComplete() && next.length == 0) {
+      if (exchange.isComplete() && nextToken.length == 0) {
         saslExchange = null;
         onLoggedIn.run();
       } else if (challenge == null) {
         throw new SaslException("the server does not offer SASL");
       } else {
-        sendSaslToken(next);
+        sendSaslToken(nextToken);
       }
     } catch (SaslException e) {
       failLogin(e);

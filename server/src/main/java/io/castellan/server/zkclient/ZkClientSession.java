@@ -199,10 +199,11 @@ final class ZkClientSession {
       return;
     }
     connection = opened;
-    ZkSessionCredentials old = abandoned;
-    if (old != null) {
+    ZkSessionCredentials previousSession = abandoned;
+    if (previousSession != null) {
       opened.handshake(
-          new Connect.Request(0, 0, timeoutMs, old.sessionId(), old.password(), false));
+          new Connect.Request(
+              0, 0, timeoutMs, previousSession.sessionId(), previousSession.password(), false));
       return;
     }
     opened.handshake(new Connect.Request(0, lastZxid, timeoutMs, sessionId, password, false));
@@ -242,8 +243,8 @@ final class ZkClientSession {
         source.peer(),
         Long.toHexString(sessionId),
         timeoutMs);
-    ZkSessionCredentials key = new ZkSessionCredentials(sessionId, password);
-    executor.execute(() -> listener.onConnected(key));
+    ZkSessionCredentials credentials = new ZkSessionCredentials(sessionId, password);
+    executor.execute(() -> listener.onConnected(credentials));
     sendPending();
   }
 
@@ -326,9 +327,8 @@ final class ZkClientSession {
       // fails with the others when the connection closes.
       result = op.read(reader);
     } else {
-      KeeperError everEstablished = KeeperError.fromCode(err);
-      result =
-          ZkResult.failed(everEstablished == null ? KeeperError.SYSTEM_ERROR : everEstablished);
+      KeeperError error = KeeperError.fromCode(err);
+      result = ZkResult.failed(error == null ? KeeperError.SYSTEM_ERROR : error);
     }
     sent.poll();
     PendingZkOp.Watch watch = op.watch;
@@ -395,12 +395,12 @@ final class ZkClientSession {
     timeoutMs = settings.sessionTimeoutMs();
     lastZxid = 0;
     watches.clear();
-    int next = ++generation;
+    int nextGeneration = ++generation;
     failAll(sent, KeeperError.SESSION_EXPIRED);
     failAll(unsent, KeeperError.SESSION_EXPIRED);
     executor.execute(
         () -> {
-          knownGeneration = next;
+          knownGeneration = nextGeneration;
           listener.onExpired();
         });
     closeConnection();

@@ -86,10 +86,10 @@ class ArchitectureTest {
   }
 
   static Stream<Rule> rules() {
-    return Stream.of(layers(), cores(), threads()).flatMap(List::stream);
+    return Stream.of(layerRules(), coreRules(), threadRules()).flatMap(List::stream);
   }
 
-  private static List<Rule> layers() {
+  private static List<Rule> layerRules() {
     return List.of(
         new Rule(
             "the protocol modules only convert between bytes and records",
@@ -181,7 +181,7 @@ class ArchitectureTest {
   }
 
   /** The core packages are pure state machines, which makes the seeded simulations repeatable. */
-  private static List<Rule> cores() {
+  private static List<Rule> coreRules() {
     DescribedPredicate<JavaClass> cores =
         in(
             "server.zk.tree",
@@ -243,16 +243,16 @@ class ArchitectureTest {
   }
 
   /** Every mutable object belongs to one lane or event loop, and only those have threads. */
-  private static List<Rule> threads() {
+  private static List<Rule> threadRules() {
     // The Castellan class is exempt because it registers the JVM's shutdown hook, which has to be a
     // Thread.
-    DescribedPredicate<JavaClass> others =
+    DescribedPredicate<JavaClass> nonThreadOwners =
         not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class)));
     return List.of(
         new Rule(
             "only lanes and event loops create threads",
             noClasses()
-                .that(others)
+                .that(nonThreadOwners)
                 .should()
                 .callConstructorWhere(
                     describe(
@@ -263,7 +263,7 @@ class ArchitectureTest {
         new Rule(
             "only lanes and event loops use thread pools",
             noClasses()
-                .that(others)
+                .that(nonThreadOwners)
                 .should()
                 .dependOnClassesThat(
                     belongToAnyOf(
@@ -276,7 +276,7 @@ class ArchitectureTest {
         new Rule(
             "threads exchange messages instead of sharing locks",
             noClasses()
-                .that(others)
+                .that(nonThreadOwners)
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("java.util.concurrent.locks.."),

@@ -20,8 +20,8 @@ class KerberosNameTest {
 
   @Test
   void rejectsMalformedPrincipals() {
-    for (String wrong : new String[] {"a@b@c", "a/b/c@R", "a@R/b"}) {
-      assertThrows(IllegalArgumentException.class, () -> KerberosName.parse(wrong), wrong);
+    for (String malformed : new String[] {"a@b@c", "a/b/c@R", "a@R/b"}) {
+      assertThrows(IllegalArgumentException.class, () -> KerberosName.parse(malformed), malformed);
     }
   }
 

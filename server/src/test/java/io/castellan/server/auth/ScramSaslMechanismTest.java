@@ -33,10 +33,10 @@ class ScramSaslMechanismTest {
             ScramMechanism.forMechanismName(hash.mechanism()),
             callbacks -> {
               for (var callback : callbacks) {
-                if (callback instanceof NameCallback asked) {
-                  asked.setName(user);
-                } else if (callback instanceof PasswordCallback asked) {
-                  asked.setPassword(password.toCharArray());
+                if (callback instanceof NameCallback request) {
+                  request.setName(user);
+                } else if (callback instanceof PasswordCallback request) {
+                  request.setPassword(password.toCharArray());
                 }
               }
             });
@@ -64,19 +64,21 @@ class ScramSaslMechanismTest {
   @Test
   void authenticatesCastellanScramLogin() throws SaslException {
     for (ScramHash hash : ScramHash.values()) {
-      SaslClientLogin.ClientExchange attempt =
+      SaslClientLogin.ClientExchange client =
           new ScramClientLogin(hash, "al,i=ce", "secret").newExchange("host");
       SaslServerExchange server = exchange(hash);
-      byte[] challenge = evaluate(server, attempt.evaluateChallenge(new byte[0]));
-      challenge = evaluate(server, attempt.evaluateChallenge(challenge));
-      assertEquals(0, attempt.evaluateChallenge(challenge).length);
-      assertTrue(attempt.isComplete() && server.isComplete());
+      byte[] challenge = evaluate(server, client.evaluateChallenge(new byte[0]));
+      challenge = evaluate(server, client.evaluateChallenge(challenge));
+      assertEquals(0, client.evaluateChallenge(challenge).length);
+      assertTrue(client.isComplete() && server.isComplete());
 
-      SaslClientLogin.ClientExchange wrong =
+      SaslClientLogin.ClientExchange wrongPasswordClient =
           new ScramClientLogin(hash, "al,i=ce", "guess").newExchange("host");
-      SaslServerExchange asked = exchange(hash);
-      byte[] proof = wrong.evaluateChallenge(evaluate(asked, wrong.evaluateChallenge(new byte[0])));
-      assertThrows(SaslException.class, () -> asked.evaluateResponse(proof));
+      SaslServerExchange rejectingServer = exchange(hash);
+      byte[] proof =
+          wrongPasswordClient.evaluateChallenge(
+              evaluate(rejectingServer, wrongPasswordClient.evaluateChallenge(new byte[0])));
+      assertThrows(SaslException.class, () -> rejectingServer.evaluateResponse(proof));
     }
   }
 
@@ -107,10 +109,10 @@ class ScramSaslMechanismTest {
 
   @Test
   void mapsCertificateSubjectWithFirstMatchingRule() {
-    SslPrincipalMapper names = SslPrincipalMapper.parse("RULE:^CN=(.*?),OU=it.*$/$1/U, DEFAULT");
+    SslPrincipalMapper mapper = SslPrincipalMapper.parse("RULE:^CN=(.*?),OU=it.*$/$1/U, DEFAULT");
 
-    assertEquals("BOB", names.principalName("CN=bob,OU=it,O=x"));
-    assertEquals("CN=bob,OU=hr", names.principalName("CN=bob,OU=hr"));
+    assertEquals("BOB", mapper.principalName("CN=bob,OU=it,O=x"));
+    assertEquals("CN=bob,OU=hr", mapper.principalName("CN=bob,OU=hr"));
     assertEquals(null, SslPrincipalMapper.parse("RULE:^a$/b/").principalName("c"));
     assertThrows(IllegalArgumentException.class, () -> SslPrincipalMapper.parse("RULE:x"));
   }

@@ -97,7 +97,7 @@ class BrokerConfigTest {
     secured.put("listeners", "PLAINTEXT://:9092,SASL_SSL://:9093,SSL://:9094");
     secured.put("ssl.keystore.location", "/keys");
     secured.put("zookeeper.ssl.client.enable", "true");
-    List<String> wrong = new ArrayList<>();
+    List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.broker().keys()) {
       if (!UNSUPPORTED_KEYS.contains(key.name())) {
         boolean isZkTlsKey =
@@ -109,21 +109,21 @@ class BrokerConfigTest {
         entries.putAll(nonDefaultValue(key));
         boolean changed = changesConfig(before, entries);
         if (changed != (key.effect() == KeyEffect.OBEYED)) {
-          wrong.add(key.name() + " is " + key.effect());
+          mismatches.add(key.name() + " is " + key.effect());
         }
       }
     }
 
-    assertEquals(List.of(), wrong);
+    assertEquals(List.of(), mismatches);
   }
 
   /**
    * Returns whether the entries change the config. For group bounds and algorithms, rejecting the
    * value also counts as an effect.
    */
-  private static boolean changesConfig(BrokerConfig before, Map<String, String> entries) {
+  private static boolean changesConfig(BrokerConfig baseline, Map<String, String> entries) {
     try {
-      return !parsedRecords(before).equals(parsedRecords(BrokerConfig.of(entries)));
+      return !parsedRecords(baseline).equals(parsedRecords(BrokerConfig.of(entries)));
     } catch (ConfigException rejected) {
       return entries.keySet().stream()
           .anyMatch(name -> name.matches("group\\.(consumer|share|streams)\\..*|.*\\.algorithm"));
@@ -332,11 +332,11 @@ class BrokerConfigTest {
    */
   @Test
   void rejectsCustomPolicyAndPrincipalBuilderClasses() {
-    String why =
+    String reason =
         " is not supported. Castellan cannot load Apache Kafka plugins, and ignoring this one would"
             + " allow any topic to be created. Remove the key to run without it";
     assertRejected(
-        "create.topic.policy.class.name: org.example.Names" + why,
+        "create.topic.policy.class.name: org.example.Names" + reason,
         "create.topic.policy.class.name",
         "org.example.Names");
     assertRejected(

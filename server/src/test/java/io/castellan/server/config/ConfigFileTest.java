@@ -135,7 +135,7 @@ class ConfigFileTest {
 
   @Test
   void freeTextValuesMatchApacheKafka() throws IOException {
-    String free =
+    String freeText =
         """
         ssl.keystore.password="pä，ss＝ #word"\u00a0
         listener.name.plaintext.ssl.key.password=\u00a0密码 # x
@@ -146,12 +146,12 @@ class ConfigFileTest {
         broker.rack=Räck #3
         """;
     for (Charset charset : List.of(UTF_8, Charset.forName("GB18030"))) {
-      Path file = Files.write(dir.resolve("free.properties"), free.getBytes(charset));
-      ConfigFile read = ConfigFile.ofKafka(file);
+      Path file = Files.write(dir.resolve("free.properties"), freeText.getBytes(charset));
+      ConfigFile parsed = ConfigFile.ofKafka(file);
 
-      assertEquals(StrictPropertiesParser.read(file), read.values());
-      assertEquals(6, read.values().size());
-      assertEquals(List.of(), read.warnings("Apache Kafka"));
+      assertEquals(StrictPropertiesParser.read(file), parsed.values());
+      assertEquals(6, parsed.values().size());
+      assertEquals(List.of(), parsed.warnings("Apache Kafka"));
     }
   }
 
@@ -319,9 +319,9 @@ class ConfigFileTest {
   void adminServerTextHidesSecrets() throws IOException {
     String text = "dataDir=/a\nclientPort=1\nexport ssl.keyStore.password＝sec\\\n  ret2\n";
 
-    String shown = zoo(text.getBytes(UTF_8)).text();
+    String redacted = zoo(text.getBytes(UTF_8)).text();
 
-    assertEquals("dataDir=/a\nclientPort=1\nssl.keyStore.password=[hidden]\n", shown);
+    assertEquals("dataDir=/a\nclientPort=1\nssl.keyStore.password=[hidden]\n", redacted);
   }
 
   @Test

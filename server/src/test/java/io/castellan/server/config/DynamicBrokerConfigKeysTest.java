@@ -10,7 +10,7 @@ class DynamicBrokerConfigKeysTest {
   /** DescribeConfigs reports whether each key is read-only, and operators rely on that. */
   @Test
   void everySupportedDynamicKeyTakesEffect() {
-    List<String> without =
+    List<String> withoutEffect =
         ConfigTable.broker().keys().stream()
             .filter(key -> key.effect() == KeyEffect.OBEYED && !key.isReadOnly())
             .map(ConfigKey::name)
@@ -21,6 +21,6 @@ class DynamicBrokerConfigKeysTest {
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x.plain." + name))
             .toList();
 
-    assertEquals(List.of(), without);
+    assertEquals(List.of(), withoutEffect);
   }
 }

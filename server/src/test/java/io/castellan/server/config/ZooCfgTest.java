@@ -88,7 +88,7 @@ class ZooCfgTest {
   @Test
   void zooCfgKeyChangesParsedConfigOnlyIfMarkedAsSupported() {
     ZooCfg before = with(PREREQUISITES);
-    List<String> wrong = new ArrayList<>();
+    List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
       if (ENSEMBLE_KEYS.contains(key.name())) {
         continue;
@@ -112,11 +112,11 @@ class ZooCfgTest {
       ZooCfg after = property ? with(lines, key.name(), value) : with(lines);
       if (!parsedRecords(before).equals(parsedRecords(after))
           != (key.effect() == KeyEffect.OBEYED)) {
-        wrong.add(key.name() + " is " + key.effect());
+        mismatches.add(key.name() + " is " + key.effect());
       }
     }
 
-    assertEquals(List.of(), wrong);
+    assertEquals(List.of(), mismatches);
   }
 
   @Test

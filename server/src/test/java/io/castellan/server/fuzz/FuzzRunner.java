@@ -30,7 +30,7 @@ final class FuzzRunner implements AutoCloseable {
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.castellan");
   private final @Nullable Level previousLevel = logger.getLevel();
   private final Thread thread = Thread.currentThread();
-  private final BugDetector errors = new BugDetector();
+  private final BugDetector bugDetector = new BugDetector();
   private @Nullable RuntimeException loggedBug;
   private long allocatedBytes;
 
@@ -43,8 +43,8 @@ final class FuzzRunner implements AutoCloseable {
     this.overheadPerByte = overheadPerByte;
     this.target = target;
     this.directory = directory;
-    errors.start();
-    logger.addAppender(errors);
+    bugDetector.start();
+    logger.addAppender(bugDetector);
     logger.setAdditive(false);
     logger.setLevel(Level.ERROR);
   }
@@ -97,7 +97,7 @@ final class FuzzRunner implements AutoCloseable {
   public void close() {
     logger.setLevel(previousLevel);
     logger.setAdditive(true);
-    logger.detachAppender(errors);
+    logger.detachAppender(bugDetector);
   }
 
   private final class BugDetector extends AppenderBase<ILoggingEvent> {

@@ -44,23 +44,23 @@ public interface FuzzTarget {
   @Test
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   default void acceptsSeedsAndSurvivesMutations(@TempDir Path directory) throws Exception {
-    try (FuzzRunner run = new FuzzRunner(this, directory, 0)) {
-      List<byte[]> seeds = run.seeds();
+    try (FuzzRunner runner = new FuzzRunner(this, directory, 0)) {
+      List<byte[]> seeds = runner.seeds();
       for (int i = 0; i < seeds.size(); i++) {
-        assertTrue(accepts(run, seeds.get(i)), "seed " + i + " was rejected");
+        assertTrue(accepts(runner, seeds.get(i)), "seed " + i + " was rejected");
       }
       FuzzInputMutator mutator = new FuzzInputMutator(seeds);
       boolean allAccepted = true;
       for (int i = 0; i < mutations(); i++) {
-        allAccepted &= accepts(run, mutator.next());
+        allAccepted &= accepts(runner, mutator.next());
       }
       assertFalse(allAccepted, "no mutation reached an error path");
     }
   }
 
-  private static boolean accepts(FuzzRunner run, byte[] input) {
+  private static boolean accepts(FuzzRunner runner, byte[] input) {
     try {
-      return run.accepts(input);
+      return runner.accepts(input);
     } catch (Exception | AssertionError e) {
       throw new AssertionError("Failed on input " + HexFormat.of().formatHex(input), e);
     }

@@ -20,7 +20,7 @@ public final class JazzerEntryPoint {
    */
   private static final int HOOK_BYTES_PER_BYTE = 16 * 1024;
 
-  private static @Nullable FuzzRunner run;
+  private static @Nullable FuzzRunner runner;
 
   private JazzerEntryPoint() {}
 
@@ -34,9 +34,9 @@ public final class JazzerEntryPoint {
     constructor.setAccessible(true);
     Path scratch = Files.createTempDirectory("castellan-fuzz");
     scratch.toFile().deleteOnExit();
-    run = new FuzzRunner((FuzzTarget) constructor.newInstance(), scratch, HOOK_BYTES_PER_BYTE);
+    runner = new FuzzRunner((FuzzTarget) constructor.newInstance(), scratch, HOOK_BYTES_PER_BYTE);
     Path corpus = Files.createDirectories(Path.of(args[0]));
-    List<byte[]> seeds = run.seeds();
+    List<byte[]> seeds = runner.seeds();
     for (int i = 0; i < seeds.size(); i++) {
       Files.write(corpus.resolve("seed-" + i), seeds.get(i));
     }
@@ -44,7 +44,7 @@ public final class JazzerEntryPoint {
 
   /** Runs one input. */
   public static void fuzzerTestOneInput(byte[] input) throws Exception {
-    Objects.requireNonNull(run).accepts(input);
+    Objects.requireNonNull(runner).accepts(input);
   }
 
   private static String classNamed(String simpleName) throws Exception {

@@ -13,17 +13,17 @@ class BackgroundIoExecutorTest {
           "test",
           8,
           clock,
-          (failed, broken) -> {
-            throw new AssertionError(broken);
+          (failed, cause) -> {
+            throw new AssertionError(cause);
           });
-  private final BackgroundIoExecutor paced = new BackgroundIoExecutor(lane, 1000);
+  private final BackgroundIoExecutor executor = new BackgroundIoExecutor(lane, 1000);
   private final List<Integer> ran = new ArrayList<>();
 
   @Test
   void pausesBetweenTimeSlices() {
     for (int i = 0; i < 4; i++) {
       int task = i;
-      paced.execute(
+      executor.execute(
           () -> {
             clock.advanceMs(3);
             ran.add(task);
@@ -41,9 +41,9 @@ class BackgroundIoExecutorTest {
 
   @Test
   void waitsForQuietPeriodAfterLastSubmission() {
-    paced.execute(() -> ran.add(1));
+    executor.execute(() -> ran.add(1));
     advanceMs(600);
-    paced.execute(() -> ran.add(2));
+    executor.execute(() -> ran.add(2));
     advanceMs(999);
     assertEquals(List.of(), ran);
     advanceMs(1);
@@ -52,9 +52,9 @@ class BackgroundIoExecutorTest {
 
   @Test
   void taskSubmittedAfterQueueDrainedWaitsForNewQuietPeriod() {
-    paced.execute(() -> ran.add(1));
+    executor.execute(() -> ran.add(1));
     advanceMs(1000);
-    paced.execute(() -> ran.add(2));
+    executor.execute(() -> ran.add(2));
     advanceMs(999);
     assertEquals(List.of(1), ran);
     advanceMs(1);

@@ -23,8 +23,8 @@ public final class ManualClock implements Clock {
   }
 
   /** Advances the clock by nanoseconds. */
-  public void advanceNanos(long passed) {
-    nanos += passed;
+  public void advanceNanos(long elapsedNanos) {
+    nanos += elapsedNanos;
   }
 
   /** Moves the wall clock forward or back without changing monotonic time. */

@@ -49,8 +49,8 @@ class SharedQueueExecutorTest {
             LANES,
             100,
             Clock.SYSTEM,
-            (lane, broken) -> {
-              throw new AssertionError(broken);
+            (lane, cause) -> {
+              throw new AssertionError(cause);
             });
     lanes.start();
     return lanes;

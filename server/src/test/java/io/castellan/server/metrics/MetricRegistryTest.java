@@ -19,14 +19,14 @@ class MetricRegistryTest {
       summary.add(value);
     }
     summary.add(1, 4);
-    SummaryMetricSnapshot reading = summary.read();
-    assertEquals(14, reading.count());
-    assertEquals(59, reading.sum());
-    assertEquals(1, reading.min());
-    assertEquals(10, reading.max());
-    assertEquals(4.2143, reading.mean());
-    assertEquals(3, reading.percentile(0.5));
-    assertEquals(10, reading.percentile(0.999));
+    SummaryMetricSnapshot snapshot = summary.read();
+    assertEquals(14, snapshot.count());
+    assertEquals(59, snapshot.sum());
+    assertEquals(1, snapshot.min());
+    assertEquals(10, snapshot.max());
+    assertEquals(4.2143, snapshot.mean());
+    assertEquals(3, snapshot.percentile(0.5));
+    assertEquals(10, snapshot.percentile(0.999));
   }
 
   @Test
@@ -40,12 +40,12 @@ class MetricRegistryTest {
       summary.add(values[i]);
     }
     Arrays.sort(values);
-    SummaryMetricSnapshot reading = summary.read();
-    assertEquals(values[0], reading.min());
-    assertEquals(values[values.length - 1], reading.max());
+    SummaryMetricSnapshot snapshot = summary.read();
+    assertEquals(values[0], snapshot.min());
+    assertEquals(values[values.length - 1], snapshot.max());
     for (double quantile : new double[] {0.01, 0.5, 0.9, 0.95, 0.99, 0.999}) {
       long exact = values[(int) Math.ceil(values.length * quantile) - 1];
-      long reported = reading.percentile(quantile);
+      long reported = snapshot.percentile(quantile);
       assertTrue(
           reported >= exact && reported <= exact + exact / 16,
           "seed=" + seed + " quantile=" + quantile + " exact=" + exact + " reported=" + reported);
@@ -69,8 +69,8 @@ class MetricRegistryTest {
     SingleWriterCounter counter = registry.counter("counted");
     ConcurrentCounter shared = registry.sharedCounter("shared");
     SummaryMetric summary = registry.summary("summed", SummaryMetric.Detail.BASIC);
-    long[] elsewhere = {7};
-    registry.counter("derived", () -> elsewhere[0]);
+    long[] externalCount = {7};
+    registry.counter("derived", () -> externalCount[0]);
     counter.add(3);
     shared.add(4);
     summary.add(100);
@@ -80,7 +80,7 @@ class MetricRegistryTest {
     assertEquals(0, summary.read().count());
     counter.increment();
     shared.increment();
-    elsewhere[0]++;
+    externalCount[0]++;
     summary.add(2);
     assertEquals(1, counter.value());
     assertEquals(1, shared.value());

@@ -100,10 +100,10 @@ class ConnectionAdmissionHandlerTest {
     assertEquals(1, lines.list.size());
   }
 
-  private EmbeddedChannel listener(ConnectionAcceptThrottle gate) {
+  private EmbeddedChannel listener(ConnectionAcceptThrottle throttle) {
     return EmbeddedChannel.builder()
         .ticker(time)
-        .handlers(new ConnectionAdmissionHandler(gate, () -> budget))
+        .handlers(new ConnectionAdmissionHandler(throttle, () -> budget))
         .build();
   }
 

@@ -73,7 +73,7 @@ class InboundBackpressureHandlerTest {
   void stopsDispatchingWhilePeerDoesNotRead() {
     TestConnection connection = new TestConnection(100);
     connection.stopReading();
-    connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB]));
+    connection.onRequest = slot -> slot.send(Unpooled.wrappedBuffer(new byte[MIB]));
     connection.receive(50);
     assertEquals(1, connection.requests.size());
   }
@@ -82,7 +82,7 @@ class InboundBackpressureHandlerTest {
   void largeResponsesBehindPendingRequestPauseInput() {
     TestConnection connection = new TestConnection(100);
     connection.receive(1);
-    connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[MIB / 2]));
+    connection.onRequest = slot -> slot.send(Unpooled.wrappedBuffer(new byte[MIB / 2]));
     connection.receive(6);
     assertEquals(1 + 2, connection.requests.size());
 
@@ -102,7 +102,7 @@ class InboundBackpressureHandlerTest {
   @Test
   void yieldsEventLoopEarlyWhenRequestsAreSlow() {
     TestConnection connection = new TestConnection(Integer.MAX_VALUE);
-    connection.onRequest = reply -> time.advance(600, TimeUnit.MICROSECONDS);
+    connection.onRequest = slot -> time.advance(600, TimeUnit.MICROSECONDS);
     connection.receive(5);
     assertEquals(List.of(2, 4, 5), connection.turnEnds);
   }
@@ -129,7 +129,7 @@ class InboundBackpressureHandlerTest {
   @Test
   void pausedConnectionWithoutPendingResponsesClosesAtEndOfInput() {
     TestConnection connection = new TestConnection(1);
-    connection.replies.pause(true);
+    connection.responses.pause(true);
     connection.endInput();
     assertFalse(connection.channel.isOpen());
   }
@@ -147,7 +147,7 @@ class InboundBackpressureHandlerTest {
   void closesHalfClosedConnectionAfterStallTimeoutIfPeerDoesNotRead() {
     TestConnection connection = stalledConnection(1);
     // An outstanding request keeps the connection from writing anything more.
-    connection.replies.next();
+    connection.responses.next();
     connection.endInput();
     connection.advanceMs(StalledConnectionTimer.PERIOD_MS - 1);
     assertTrue(connection.channel.isOpen());
@@ -203,7 +203,7 @@ class InboundBackpressureHandlerTest {
     TestConnection watcher = stalledConnection(1);
     stalledConnection(1);
     for (int i = 0; i < 4; i++) {
-      watcher.replies.push(Unpooled.wrappedBuffer(new byte[MIB]));
+      watcher.responses.push(Unpooled.wrappedBuffer(new byte[MIB]));
       watcher.runTasks();
     }
     assertEquals(List.of(false, true), openConnections());
@@ -252,7 +252,7 @@ class InboundBackpressureHandlerTest {
 
   private TestConnection connectionWithIncompleteRequest() {
     TestConnection connection = new TestConnection(10);
-    connection.gate.countIncompleteRequest();
+    connection.backpressure.countIncompleteRequest();
     connection.channel.pipeline().remove(connection);
     connection.channel.writeInbound(Unpooled.buffer().writeInt(MIB + 1).writeZero(MIB));
     connection.channel.releaseInbound();
@@ -267,12 +267,12 @@ class InboundBackpressureHandlerTest {
     for (int length : new int[] {3, 0, 1, 300, 0, 0, 9}) {
       ends.add(stream.writeInt(length).writeZero(length).writerIndex());
     }
-    RequestBoundaryFinder framing = RequestBoundaryFinder.lengthPrefixed(1);
+    RequestBoundaryFinder boundaryFinder = RequestBoundaryFinder.lengthPrefixed(1);
     int position = 0;
     while (stream.isReadable()) {
       ByteBuf read = stream.readSlice(Math.min(readBytes, stream.readableBytes()));
       while (read.isReadable()) {
-        int bytes = framing.nextChunkBytes(read);
+        int bytes = boundaryFinder.nextChunkBytes(read);
         assertEquals(Math.min(ends.get(0) - position, read.readableBytes()), bytes);
         read.skipBytes(bytes);
         position += bytes;
@@ -289,7 +289,7 @@ class InboundBackpressureHandlerTest {
   private TestConnection stalledConnection(int mib) {
     TestConnection connection = new TestConnection(10);
     connection.stopReading();
-    connection.onRequest = reply -> reply.send(Unpooled.wrappedBuffer(new byte[mib * MIB]));
+    connection.onRequest = slot -> slot.send(Unpooled.wrappedBuffer(new byte[mib * MIB]));
     connection.receive(1);
     return connection;
   }
@@ -297,26 +297,26 @@ class InboundBackpressureHandlerTest {
   /** A server pipeline for requests that consist of one number. */
   private final class TestConnection extends ChannelInboundHandlerAdapter {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
-    final InboundBackpressureHandler gate;
-    final ResponseQueue replies;
+    final InboundBackpressureHandler backpressure;
+    final ResponseQueue responses;
     final List<ResponseSlot> requests = new ArrayList<>();
     final List<Integer> ids = new ArrayList<>();
     final List<Integer> turnEnds = new ArrayList<>();
     final List<Object> events = new ArrayList<>();
-    Consumer<ResponseSlot> onRequest = reply -> {};
+    Consumer<ResponseSlot> onRequest = slot -> {};
 
     TestConnection(int maxOutstanding) {
-      gate =
+      backpressure =
           new InboundBackpressureHandler(channel, RequestBoundaryFinder.lengthPrefixed(1), budget);
-      replies =
+      responses =
           new ResponseQueue(
-              gate,
+              backpressure,
               maxOutstanding,
               Long.MAX_VALUE,
               message -> message instanceof ByteBuf bytes ? bytes.readableBytes() : 0,
               ReferenceCountUtil::release,
               channel.eventLoop());
-      gate.install(false);
+      backpressure.install(false);
       channel.pipeline().addLast(this);
       connections.add(this);
     }
@@ -365,27 +365,27 @@ class InboundBackpressureHandlerTest {
       ByteBuf frame = (ByteBuf) message;
       ids.add(frame.skipBytes(Integer.BYTES).readInt());
       frame.release();
-      ResponseSlot reply = replies.next();
-      requests.add(reply);
-      onRequest.accept(reply);
+      ResponseSlot slot = responses.next();
+      requests.add(slot);
+      onRequest.accept(slot);
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
       turnEnds.add(requests.size());
-      replies.onReadComplete();
+      responses.onReadComplete();
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-      replies.onWritabilityChanged();
+      responses.onWritabilityChanged();
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
       events.add(event);
       if (event == InputShutdownEvent.DRAINED) {
-        replies.onInputDrained();
+        responses.onInputDrained();
       }
     }
 
@@ -399,7 +399,7 @@ class InboundBackpressureHandlerTest {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-      replies.onInactive();
+      responses.onInactive();
     }
   }
 }

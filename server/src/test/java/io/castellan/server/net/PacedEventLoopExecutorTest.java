@@ -17,7 +17,7 @@ class PacedEventLoopExecutorTest {
   void largeBurstOfTasksDoesNotDelayOtherEventLoopTasks() throws Exception {
     try (NettyTransport transport = NettyTransport.open("paced", 1)) {
       EventLoop loop = transport.eventLoops().next();
-      PacedEventLoopExecutor paced = new PacedEventLoopExecutor(loop);
+      PacedEventLoopExecutor executor = new PacedEventLoopExecutor(loop);
       List<Integer> ran = new ArrayList<>(); // Accessed only on the event loop.
       CompletableFuture<Integer> ranBefore = new CompletableFuture<>();
       CompletableFuture<List<Integer>> all = new CompletableFuture<>();
@@ -25,10 +25,10 @@ class PacedEventLoopExecutorTest {
           () -> {
             for (int i = 0; i < TASKS; i++) {
               int number = i;
-              paced.execute(() -> ran.add(number));
+              executor.execute(() -> ran.add(number));
             }
-            paced.execute(() -> all.complete(ran));
-            paced.flush();
+            executor.execute(() -> all.complete(ran));
+            executor.flush();
             loop.execute(() -> ranBefore.complete(ran.size()));
           });
       assertTrue(ranBefore.get(10, TimeUnit.SECONDS) <= PacedEventLoopExecutor.BATCH);
@@ -43,11 +43,11 @@ class PacedEventLoopExecutorTest {
   @Test
   void losesNoTaskSubmittedWhileBatchFinishes() throws Exception {
     try (NettyTransport transport = NettyTransport.open("paced", 1)) {
-      PacedEventLoopExecutor paced = new PacedEventLoopExecutor(transport.eventLoops().next());
+      PacedEventLoopExecutor executor = new PacedEventLoopExecutor(transport.eventLoops().next());
       for (int i = 0; i < TASKS; i++) {
         CompletableFuture<Boolean> ran = new CompletableFuture<>();
-        paced.execute(() -> ran.complete(true));
-        paced.flush();
+        executor.execute(() -> ran.complete(true));
+        executor.flush();
         assertTrue(ran.get(10, TimeUnit.SECONDS));
       }
     }

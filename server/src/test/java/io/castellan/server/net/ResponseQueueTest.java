@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 class ResponseQueueTest {
   private final EmbeddedChannel channel = new EmbeddedChannel();
-  private final ResponseQueue replies = queue(channel, 3, Long.MAX_VALUE);
+  private final ResponseQueue responses = queue(channel, 3, Long.MAX_VALUE);
 
   private static ResponseQueue queue(Channel channel, int maxOutstanding, long maxBytes) {
     return new ResponseQueue(
@@ -41,9 +41,9 @@ class ResponseQueueTest {
 
   @Test
   void sendsResponsesInRequestOrder() {
-    ResponseSlot first = replies.next();
-    ResponseSlot second = replies.next();
-    replies.onReadComplete();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
+    responses.onReadComplete();
 
     second.send("second");
     assertNull(channel.readOutbound());
@@ -52,17 +52,17 @@ class ResponseQueueTest {
 
     assertEquals("first", channel.readOutbound());
     assertEquals("second", channel.readOutbound());
-    assertEquals(0, replies.outstanding());
+    assertEquals(0, responses.outstanding());
   }
 
   @Test
   void deferredFlushRunsAfterPendingTasks() {
     List<Object> sentBefore = new ArrayList<>();
-    replies.next().send("receipt");
+    responses.next().send("receipt");
     Runnable otherResponse = () -> sentBefore.addAll(channel.outboundMessages());
     channel.eventLoop().execute(() -> channel.eventLoop().execute(otherResponse));
 
-    replies.onReadCompleteAfterTasks();
+    responses.onReadCompleteAfterTasks();
     channel.runPendingTasks();
 
     assertEquals(List.of(), sentBefore);
@@ -71,9 +71,9 @@ class ResponseQueueTest {
 
   @Test
   void skipsRequestsWithoutResponse() {
-    ResponseSlot silent = replies.next();
-    ResponseSlot next = replies.next();
-    replies.onReadComplete();
+    ResponseSlot silent = responses.next();
+    ResponseSlot next = responses.next();
+    responses.onReadComplete();
     next.send("next");
     silent.skip();
     channel.runPendingTasks();
@@ -82,14 +82,14 @@ class ResponseQueueTest {
 
   @Test
   void acceptsResponsesFromOtherThreads() throws Exception {
-    ResponseSlot first = replies.next();
-    ResponseSlot second = replies.next();
-    replies.onReadComplete();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
+    responses.onReadComplete();
     Thread lane =
         new Thread(
             () -> {
               first.send("first");
-              replies.push("event");
+              responses.push("event");
               second.send("second");
             });
     lane.start();
@@ -129,10 +129,10 @@ class ResponseQueueTest {
                     queue.onReadComplete();
                     return allDone.await(10, TimeUnit.SECONDS);
                   });
-      List<ResponseSlot> replies = reserved.get(10, TimeUnit.SECONDS);
-      replies.get(0).send("old data");
+      List<ResponseSlot> responses = reserved.get(10, TimeUnit.SECONDS);
+      responses.get(0).send("old data");
       queue.push("event");
-      replies.get(1).send("new data");
+      responses.get(1).send("new data");
       allDone.countDown();
       loop.get(10, TimeUnit.SECONDS);
       connection.eventLoop().submit(() -> {}).get(10, TimeUnit.SECONDS);
@@ -144,18 +144,18 @@ class ResponseQueueTest {
 
   @Test
   void holdsResponsesInOrderWhileChannelIsUnwritable() {
-    ResponseSlot first = replies.next();
-    ResponseSlot second = replies.next();
-    replies.onReadComplete();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
+    responses.onReadComplete();
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     first.send("first");
-    replies.push("event");
+    responses.push("event");
     second.send("second");
     channel.runPendingTasks();
     assertNull(channel.readOutbound());
 
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, true);
-    replies.onWritabilityChanged();
+    responses.onWritabilityChanged();
     assertEquals("first", channel.readOutbound());
     assertEquals("event", channel.readOutbound());
     assertEquals("second", channel.readOutbound());
@@ -165,7 +165,7 @@ class ResponseQueueTest {
   void writesToUnwritableChannelOnceTooManyMessagesAreQueued() {
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     for (int i = 0; i <= ResponseQueue.MAX_HELD; i++) {
-      replies.push(i);
+      responses.push(i);
     }
     channel.runPendingTasks();
     assertEquals(Integer.valueOf(0), channel.readOutbound());
@@ -175,21 +175,21 @@ class ResponseQueueTest {
   void releasesHeldMessagesWhenConnectionCloses() {
     ByteBuf held = Unpooled.buffer(1);
     ByteBuf pushed = Unpooled.buffer(1);
-    ResponseSlot first = replies.next();
+    ResponseSlot first = responses.next();
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     first.send(held);
-    replies.push(pushed);
-    replies.onInactive();
+    responses.push(pushed);
+    responses.onInactive();
     assertEquals(0, held.refCnt());
     assertEquals(0, pushed.refCnt());
   }
 
   @Test
   void pausesReadingWhileTooManyRequestsAreOutstanding() {
-    ResponseSlot first = replies.next();
-    replies.next();
+    ResponseSlot first = responses.next();
+    responses.next();
     assertTrue(channel.config().isAutoRead());
-    replies.next();
+    responses.next();
     assertFalse(channel.config().isAutoRead());
     first.send("first");
     assertTrue(channel.config().isAutoRead());
@@ -197,15 +197,15 @@ class ResponseQueueTest {
 
   @Test
   void throttledConnectionIsReadOnlyWithNoOutstandingRequests() {
-    replies.setThrottled(true);
+    responses.setThrottled(true);
     assertTrue(channel.config().isAutoRead());
-    ResponseSlot only = replies.next();
+    ResponseSlot only = responses.next();
     assertFalse(channel.config().isAutoRead());
     only.send("only");
     assertTrue(channel.config().isAutoRead());
-    replies.next();
+    responses.next();
     assertFalse(channel.config().isAutoRead());
-    replies.setThrottled(false);
+    responses.setThrottled(false);
     assertTrue(channel.config().isAutoRead());
   }
 
@@ -224,18 +224,20 @@ class ResponseQueueTest {
 
   @Test
   void reportsNoOutstandingRequestsOnceClosing() {
-    ResponseSlot last = replies.next();
-    replies.next();
+    ResponseSlot last = responses.next();
+    responses.next();
     last.close();
     assertEquals(
-        0, replies.outstanding(), "otherwise a peer that does not read would never count as idle");
+        0,
+        responses.outstanding(),
+        "otherwise a peer that does not read would never count as idle");
   }
 
   @Test
   void closesAfterEarlierResponsesAreSent() {
-    ResponseSlot first = replies.next();
-    ResponseSlot last = replies.next();
-    replies.onReadComplete();
+    ResponseSlot first = responses.next();
+    ResponseSlot last = responses.next();
+    responses.onReadComplete();
     last.sendAndClose("bye");
     assertTrue(channel.isOpen());
     first.send("first");
@@ -247,11 +249,11 @@ class ResponseQueueTest {
 
   @Test
   void ignoresAndReleasesSecondResponse() {
-    ResponseSlot reply = replies.next();
-    replies.onReadComplete();
-    reply.send("once");
+    ResponseSlot slot = responses.next();
+    responses.onReadComplete();
+    slot.send("once");
     ByteBuf twice = Unpooled.buffer(1);
-    reply.send(twice);
+    slot.send(twice);
     assertEquals(0, twice.refCnt());
     channel.runPendingTasks();
     assertEquals("once", channel.readOutbound());
@@ -260,17 +262,17 @@ class ResponseQueueTest {
 
   @Test
   void releasesUnsentResponsesCompletedBeforeOrAfterConnectionCloses() {
-    ResponseSlot first = replies.next();
-    ResponseSlot second = replies.next();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
     ByteBuf held = Unpooled.buffer(1);
     second.send(held);
-    replies.onInactive();
+    responses.onInactive();
     assertEquals(0, held.refCnt());
     ByteBuf late = Unpooled.buffer(1);
     first.send(late);
     assertEquals(0, late.refCnt());
     ByteBuf pushed = Unpooled.buffer(1);
-    replies.push(pushed);
+    responses.push(pushed);
     assertEquals(0, pushed.refCnt());
   }
 }

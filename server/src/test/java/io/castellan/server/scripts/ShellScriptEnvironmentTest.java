@@ -181,11 +181,11 @@ class ShellScriptEnvironmentTest {
     Path dynamic = dir.resolve("my conf/zoo.cfg.dynamic");
     write(zooCfg, "dataDir=" + dir + "\ndynamicConfigFile=" + dynamic + "\n");
     write(dir.resolve("myid"), "2\n");
-    try (ServerSocket own = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+    try (ServerSocket clientPortSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       // The script prints the address before it connects. This port resets every connection.
-      Thread rejecter = new Thread(() -> rejectAll(own));
+      Thread rejecter = new Thread(() -> rejectAll(clientPortSocket));
       rejecter.start();
-      int port = own.getLocalPort();
+      int port = clientPortSocket.getLocalPort();
       Map<String, String> addresses =
           Map.of(
               "127.0.0.1:" + port, "127.0.0.1",

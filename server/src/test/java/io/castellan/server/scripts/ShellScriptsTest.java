@@ -206,16 +206,16 @@ class ShellScriptsTest {
         Path table = dir.resolve("ps.table");
         Files.writeString(table, "    1 ? Ss 0:01 /sbin/init\n");
 
-        ScriptResult none = run(environment, script);
+        ScriptResult withoutServer = run(environment, script);
         Files.writeString(
             table,
             "    1 ? Ss 0:01 /sbin/init\n %d ? Sl 0:09 java -cp x.jar %s a.properties\n"
                 .formatted(running.pid(), name.getValue()));
-        ScriptResult one = run(environment, script);
+        ScriptResult withServer = run(environment, script);
 
-        assertEquals("No " + name.getKey() + " server to stop\n", none.out());
-        assertEquals(1, none.exitCode());
-        assertEquals(0, one.exitCode(), one.err());
+        assertEquals("No " + name.getKey() + " server to stop\n", withoutServer.out());
+        assertEquals(1, withoutServer.exitCode());
+        assertEquals(0, withServer.exitCode(), withServer.err());
         assertTrue(running.waitFor(ShellScriptRunner.DEADLINE_S, TimeUnit.SECONDS));
       } finally {
         running.destroyForcibly();

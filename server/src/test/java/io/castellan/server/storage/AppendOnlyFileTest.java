@@ -174,8 +174,8 @@ class AppendOnlyFileTest {
       assertArrayEquals(new byte[] {1, 2, 7}, Files.readAllBytes(path));
       disk.failNth(
           1, SimulatedFileOperation.of(SimulatedFileOperation.Kind.FSYNC), FaultyDisk.NO_SPACE);
-      StorageException forced = assertThrows(StorageException.class, () -> file.fsync(true));
-      assertFalse(forced.isFull(), "data written before a failed fsync may be lost");
+      StorageException fsyncFailure = assertThrows(StorageException.class, () -> file.fsync(true));
+      assertFalse(fsyncFailure.isFull(), "data written before a failed fsync may be lost");
       assertThrows(StorageException.class, file::discardStaged, "a failed fsync cannot be undone");
     }
   }

@@ -13,16 +13,16 @@ final class InMemoryTlsHandshake {
   private InMemoryTlsHandshake() {}
 
   /** Returns whether both engines complete the handshake. */
-  static boolean succeeds(SSLEngine one, SSLEngine other) {
-    ByteBuffer toOther = ByteBuffer.allocate(BYTES);
-    ByteBuffer toOne = ByteBuffer.allocate(BYTES);
+  static boolean succeeds(SSLEngine first, SSLEngine second) {
+    ByteBuffer toSecond = ByteBuffer.allocate(BYTES);
+    ByteBuffer toFirst = ByteBuffer.allocate(BYTES);
     try {
-      one.beginHandshake();
-      other.beginHandshake();
+      first.beginHandshake();
+      second.beginHandshake();
       for (int i = 0; i < ROUNDS; i++) {
-        step(one, toOne, toOther);
-        step(other, toOther, toOne);
-        if (isFinished(one) && isFinished(other)) {
+        step(first, toFirst, toSecond);
+        step(second, toSecond, toFirst);
+        if (isFinished(first) && isFinished(second)) {
           return true;
         }
       }

@@ -65,13 +65,13 @@ class TlsContextTest {
   private static Path jks() throws Exception {
     KeyStore store = KeyStore.getInstance("JKS");
     store.load(null, null);
-    KeyStore own = TestKeyStoreGenerator.open(p12);
+    KeyStore sourceStore = TestKeyStoreGenerator.open(p12);
     char[] password = TestKeyStoreGenerator.PASSWORD.toCharArray();
     store.setKeyEntry(
         TestKeyStoreGenerator.ALIAS,
-        own.getKey(TestKeyStoreGenerator.ALIAS, password),
+        sourceStore.getKey(TestKeyStoreGenerator.ALIAS, password),
         password,
-        own.getCertificateChain(TestKeyStoreGenerator.ALIAS));
+        sourceStore.getCertificateChain(TestKeyStoreGenerator.ALIAS));
     Path file = directory.resolve("own.jks");
     try (OutputStream out = Files.newOutputStream(file)) {
       store.store(out, password);
@@ -85,9 +85,10 @@ class TlsContextTest {
   }
 
   private static Path pem(String password) throws Exception {
-    KeyStore own = TestKeyStoreGenerator.open(p12);
+    KeyStore sourceStore = TestKeyStoreGenerator.open(p12);
     byte[] key =
-        own.getKey(TestKeyStoreGenerator.ALIAS, TestKeyStoreGenerator.PASSWORD.toCharArray())
+        sourceStore
+            .getKey(TestKeyStoreGenerator.ALIAS, TestKeyStoreGenerator.PASSWORD.toCharArray())
             .getEncoded();
     String text = block("PRIVATE KEY", key);
     if (!password.isEmpty()) {
@@ -104,7 +105,8 @@ class TlsContextTest {
               new EncryptedPrivateKeyInfo(parameters, cipher.doFinal(key)).getEncoded());
     }
     text = "a word before\n" + text;
-    text += block("CERTIFICATE", own.getCertificate(TestKeyStoreGenerator.ALIAS).getEncoded());
+    text +=
+        block("CERTIFICATE", sourceStore.getCertificate(TestKeyStoreGenerator.ALIAS).getEncoded());
     return Files.writeString(directory.resolve("own" + password + ".pem"), text);
   }
 
@@ -145,15 +147,15 @@ class TlsContextTest {
 
   @Test
   void matchesWildcardAndIpAlternativeNames() throws Exception {
-    X509Certificate named =
+    X509Certificate certificate =
         (X509Certificate)
             TestKeyStoreGenerator.open(p12).getCertificate(TestKeyStoreGenerator.ALIAS);
 
     for (String host : List.of("a.example.org", "A.EXAMPLE.com", "a.example.com.", "10.0.0.1")) {
-      assertTrue(ZkHostnameVerifier.matches(named, host, false), host);
+      assertTrue(ZkHostnameVerifier.matches(certificate, host, false), host);
     }
     for (String host : List.of("a.b.example.org", "example.org", "b.example.com", "10.0.0.10")) {
-      assertFalse(ZkHostnameVerifier.matches(named, host, false), host);
+      assertFalse(ZkHostnameVerifier.matches(certificate, host, false), host);
     }
   }
 
@@ -197,12 +199,12 @@ class TlsContextTest {
   @Test
   void reportsStoreFileChangeOnce() throws Exception {
     Path file = Files.writeString(directory.resolve("watched.pem"), "one");
-    KeyStoreChangeDetector files =
+    KeyStoreChangeDetector changeDetector =
         new KeyStoreChangeDetector(settings(keys(file, "", ""), NONE), 0);
 
-    assertFalse(files.haveChanged());
+    assertFalse(changeDetector.haveChanged());
     Files.setLastModifiedTime(file, FileTime.fromMillis(1));
-    assertTrue(files.haveChanged());
-    assertFalse(files.haveChanged());
+    assertTrue(changeDetector.haveChanged());
+    assertFalse(changeDetector.haveChanged());
   }
 }

@@ -94,7 +94,7 @@ class TlsRenegotiationTest {
                 "zookeeper.ssl.trustStore.password", TestKeyStoreGenerator.PASSWORD)));
   }
 
-  private int serve(ListenerTlsMode port) throws InterruptedException {
+  private int serve(ListenerTlsMode tlsMode) throws InterruptedException {
     Channel listener =
         new ServerBootstrap()
             .group(loop)
@@ -103,7 +103,7 @@ class TlsRenegotiationTest {
                 new ChannelInitializer<Channel>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    port.prepare(channel, TlsHandshakeListener.NO_OP);
+                    tlsMode.prepare(channel, TlsHandshakeListener.NO_OP);
                     channel.pipeline().addLast(new EchoHandler());
                   }
                 })

@@ -121,7 +121,7 @@ class MntrMetricsCoverageTest {
   }
 
   private Set<String> unexercisedNamespaceMetrics() {
-    Set<String> kinds =
+    Set<String> suffixes =
         new TreeSet<>(
             Set.of(
                 "read_per_namespace",
@@ -131,8 +131,8 @@ class MntrMetricsCoverageTest {
                 "quota_count_usage_per_namespace",
                 "quota_bytes_usage_per_namespace",
                 "quota_exceeded_error_per_namespace"));
-    kinds.removeIf(kind -> increased.stream().anyMatch(name -> name.endsWith(kind)));
-    return kinds;
+    suffixes.removeIf(suffix -> increased.stream().anyMatch(name -> name.endsWith(suffix)));
+    return suffixes;
   }
 
   private void checkQuotaMetrics(TestZkServer server, ZooKeeper client) throws Exception {
@@ -191,7 +191,7 @@ class MntrMetricsCoverageTest {
           "large_requests_rejected");
       assertIncreases(
           server,
-          () -> pipeline(server, true),
+          () -> pipelineWrites(server, true),
           "connection_token_deficit",
           "connection_drop_count",
           "request_throttle_wait_count",
@@ -201,7 +201,7 @@ class MntrMetricsCoverageTest {
       while (notIncreased(before, mntr(server), "stale_replies", "stale_requests").size() > 0) {
         // Repeat until the server notices a disconnect while that client's requests are still
         // queued.
-        pipeline(server, false);
+        pipelineWrites(server, false);
       }
       awaitIncrease(
           server, before, () -> {}, "stale_requests", "stale_requests_dropped", "stale_replies");
@@ -288,7 +288,8 @@ class MntrMetricsCoverageTest {
   }
 
   /** Pipelines many writes, then disconnects without closing the session. */
-  private static void pipeline(TestZkServer server, boolean readResponses) throws IOException {
+  private static void pipelineWrites(TestZkServer server, boolean readResponses)
+      throws IOException {
     try (RawZkClient client = server.rawClient()) {
       client.connect(0, new byte[16], 20 * TestZkServer.TICK_MS);
       int count = 200;
@@ -429,16 +430,16 @@ class MntrMetricsCoverageTest {
     assertIncreases(
         server,
         () -> {
-          List<Socket> many = new ArrayList<>();
+          List<Socket> sockets = new ArrayList<>();
           try {
             for (int i = 0; i < 8; i++) {
-              many.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
+              sockets.add(new Socket(InetAddress.getLoopbackAddress(), server.port()));
             }
             // Wait until the last connection is rejected, then close the rest so that mntr can
             // connect.
-            assertEquals(-1, many.get(many.size() - 1).getInputStream().read());
+            assertEquals(-1, sockets.get(sockets.size() - 1).getInputStream().read());
           } finally {
-            for (Socket socket : many) {
+            for (Socket socket : sockets) {
               socket.close();
             }
           }

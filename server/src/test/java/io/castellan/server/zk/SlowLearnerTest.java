@@ -52,11 +52,11 @@ class SlowLearnerTest {
           client.create("/n" + i, new byte[NODE_BYTES], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         }
       }
-      String syncs = forceSnapshotSync ? "snap_count" : "diff_count";
-      long before = ensemble.metric(2, syncs);
+      String syncCountMetric = forceSnapshotSync ? "snap_count" : "diff_count";
+      long before = ensemble.metric(2, syncCountMetric);
       ensemble.withQuorumProxy(2, proxy.port()).start(3);
       assertEquals(2, ensemble.awaitLeader());
-      assertEquals(before + 1, ensemble.metric(2, syncs));
+      assertEquals(before + 1, ensemble.metric(2, syncCountMetric));
       try (ZooKeeper client = ensemble.client(3)) {
         assertNotNull(client.exists("/n" + (NODES - 1), false));
       }

@@ -50,10 +50,16 @@ final class TestEnsemble implements AutoCloseable {
     int count = voters + observers;
     List<Integer> ports = Stream.generate(FreePorts::free).limit(3L * count).toList();
     for (int id = 1; id <= count; id++) {
-      int at = 3 * (id - 1);
-      clientPorts.put((long) id, ports.get(at));
+      int firstPortIndex = 3 * (id - 1);
+      clientPorts.put((long) id, ports.get(firstPortIndex));
       String role = id > voters ? ":observer" : "";
-      zooCfg.put("server." + id, "127.0.0.1:" + ports.get(at + 1) + ":" + ports.get(at + 2) + role);
+      zooCfg.put(
+          "server." + id,
+          "127.0.0.1:"
+              + ports.get(firstPortIndex + 1)
+              + ":"
+              + ports.get(firstPortIndex + 2)
+              + role);
       Path data = Files.createDirectories(dataDir(id));
       Files.writeString(data.resolve("myid"), Integer.toString(id));
     }

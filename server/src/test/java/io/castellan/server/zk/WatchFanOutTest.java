@@ -61,13 +61,13 @@ class WatchFanOutTest {
           watcher.receiveConnectResponse();
           assertEquals(1, watcher.receive().header().xid());
         }
-        long shortest = Long.MAX_VALUE;
-        for (int round = 0; round < ROUNDS && shortest > STALL_NANOS; round++) {
-          shortest = Math.min(shortest, longestReadDuring(watchers, writer, reader));
+        long bestRoundNanos = Long.MAX_VALUE;
+        for (int round = 0; round < ROUNDS && bestRoundNanos > STALL_NANOS; round++) {
+          bestRoundNanos = Math.min(bestRoundNanos, longestReadDuring(watchers, writer, reader));
         }
         assertTrue(
-            shortest <= STALL_NANOS,
-            "longest read of another client in the best round: " + shortest / 1000 + " us");
+            bestRoundNanos <= STALL_NANOS,
+            "longest read of another client in the best round: " + bestRoundNanos / 1000 + " us");
       } finally {
         reader.close();
         writer.close();

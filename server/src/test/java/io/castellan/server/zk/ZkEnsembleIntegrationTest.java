@@ -126,29 +126,29 @@ class ZkEnsembleIntegrationTest {
   @Test
   void sessionsEphemeralsAndWatchesSurviveLeaderFailover() throws Exception {
     createEnsemble(3, 0).startAll();
-    long first = ensemble.awaitLeader();
+    long oldLeader = ensemble.awaitLeader();
     try (ZooKeeper client = new ZooKeeper(ensemble.connectString(), 20_000, event -> {})) {
       awaitConnected(client);
       client.create("/mine", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
-      CountDownLatch seen = new CountDownLatch(1);
+      CountDownLatch watchFired = new CountDownLatch(1);
       client.exists(
           "/later",
           event -> {
             if (event.getType() == EventType.NodeCreated) {
-              seen.countDown();
+              watchFired.countDown();
             }
           });
       long session = client.getSessionId();
-      ensemble.stop(first);
-      assertNotEquals(first, ensemble.awaitLeader());
+      ensemble.stop(oldLeader);
+      assertNotEquals(oldLeader, ensemble.awaitLeader());
       retryOnConnectionLoss(
           () -> client.create("/later", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT));
       assertEquals(session, client.getSessionId());
       assertNotNull(client.exists("/mine", false));
-      assertTrue(seen.await(20, TimeUnit.SECONDS));
-      ensemble.start(first);
+      assertTrue(watchFired.await(20, TimeUnit.SECONDS));
+      ensemble.start(oldLeader);
       ensemble.awaitLeader();
-      try (ZooKeeper other = client(first)) {
+      try (ZooKeeper other = client(oldLeader)) {
         assertNotNull(other.exists("/later", false));
         assertEquals(session, other.exists("/mine", false).getEphemeralOwner());
       }
@@ -221,15 +221,15 @@ class ZkEnsembleIntegrationTest {
   @Test
   void leaderLossReleasesOutstandingRequests() throws Exception {
     createEnsemble(3, 0).startAll();
-    long first = ensemble.awaitLeader();
-    long follower = first == 1 ? 2 : 1;
+    long oldLeader = ensemble.awaitLeader();
+    long follower = oldLeader == 1 ? 2 : 1;
     try (ZooKeeper client = client(follower)) {
       client.create("/n", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       for (int i = 0; i < 500; i++) {
         writeContinuously(client);
       }
-      ensemble.stop(first);
-      assertNotEquals(first, ensemble.awaitLeader());
+      ensemble.stop(oldLeader);
+      assertNotEquals(oldLeader, ensemble.awaitLeader());
     }
     ensemble.await(
         "no outstanding requests", () -> ensemble.metric(follower, "outstanding_requests") == 0);
@@ -278,19 +278,19 @@ class ZkEnsembleIntegrationTest {
   void syncsLaggingFollowerAfterFewOrManyMissedWrites() throws Exception {
     createEnsemble(3, 0).startAll();
     long leader = ensemble.awaitLeader();
-    long movedTo = leader == 1 ? 2 : 1;
-    try (ZooKeeper client = client(movedTo)) {
+    long follower = leader == 1 ? 2 : 1;
+    try (ZooKeeper client = client(follower)) {
       client.create("/first", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     }
     for (int missed : new int[] {3, 700}) {
-      ensemble.stop(movedTo);
+      ensemble.stop(follower);
       try (ZooKeeper client = client(leader)) {
         for (int i = 0; i < missed; i++) {
           client.create("/" + missed + "-" + i, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         }
-        ensemble.start(movedTo);
+        ensemble.start(follower);
         ensemble.awaitLeader();
-        try (ZooKeeper lagging = client(movedTo)) {
+        try (ZooKeeper lagging = client(follower)) {
           assertEquals(
               client.getChildren("/", false).stream().sorted().toList(),
               lagging.getChildren("/", false).stream().sorted().toList());
@@ -318,12 +318,12 @@ class ZkEnsembleIntegrationTest {
   }
 
   private void retryOnConnectionLoss(Call call) throws Exception {
-    for (int abandoned = 200; ; abandoned--) {
+    for (int retriesLeft = 200; ; retriesLeft--) {
       try {
         call.run();
         return;
       } catch (KeeperException.ConnectionLossException e) {
-        if (abandoned == 0) {
+        if (retriesLeft == 0) {
           throw e;
         }
         TestEnsemble.pause(50);

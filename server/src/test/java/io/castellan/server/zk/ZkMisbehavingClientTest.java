@@ -303,7 +303,7 @@ class ZkMisbehavingClientTest {
 
   @Test
   void acceptsInProcessClientOverLocalTransport() throws Exception {
-    byte[] first =
+    byte[] connectFrame =
         RawZkClient.frameOf(new Connect.Request(0, 0, 10_000, 0, new byte[16], false)::write);
     var loops = new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
     try (TestZkServer server = TestZkServer.start(directory)) {
@@ -323,7 +323,7 @@ class ZkMisbehavingClientTest {
               .connect(server.localAddress())
               .sync()
               .channel();
-      channel.writeAndFlush(Unpooled.wrappedBuffer(first));
+      channel.writeAndFlush(Unpooled.wrappedBuffer(connectFrame));
       assertEquals(37, responseLength.get(10, TimeUnit.SECONDS));
       channel.close().sync();
     } finally {

@@ -35,8 +35,8 @@ class ZkObserverSyncTest {
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
       assertEquals(0, ensemble.metric(leader, "synced_observers"));
-      long first = awaitObserverMaster(ensemble, leader);
-      assertEquals(first, ensemble.metric(OBSERVER, "observer_master_id"));
+      long firstMaster = awaitObserverMaster(ensemble, leader);
+      assertEquals(firstMaster, ensemble.metric(OBSERVER, "observer_master_id"));
       try (ZooKeeper client = ensemble.client(OBSERVER);
           ZooKeeper other = ensemble.client(leader)) {
         client.create("/through", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
@@ -44,9 +44,9 @@ class ZkObserverSyncTest {
         other.create("/back", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         client.sync("/", (code, path, context) -> {}, null);
         assertNotNull(client.exists("/back", false));
-        ensemble.stop(first);
-        long second = awaitObserverMaster(ensemble, ensemble.awaitLeader());
-        assertEquals(6 - leader - first, second);
+        ensemble.stop(firstMaster);
+        long secondMaster = awaitObserverMaster(ensemble, ensemble.awaitLeader());
+        assertEquals(6 - leader - firstMaster, secondMaster);
         ensemble.await("the client to reconnect", () -> client.getState().isConnected());
         ensemble.await(
             "the session's ephemeral znode to be readable", () -> exists(client, "/through"));

@@ -52,8 +52,8 @@ class ZkProtocolEdgeCasesTest {
           RawZkClient.frameOf(new Connect.Request(0, 0, 10_000, 0, new byte[16], false)::write);
       byte[] get = getDataFrame(1);
       for (byte[] frame : new byte[][] {connect, get}) {
-        for (byte one : frame) {
-          client.sendBytes(new byte[] {one});
+        for (byte frameByte : frame) {
+          client.sendBytes(new byte[] {frameByte});
         }
       }
       client.receiveFrame();

@@ -154,8 +154,8 @@ class ZkSessionFuzzTest {
     List<byte[]> frames = new ArrayList<>(validFrames);
     int changes = 1 + random.nextInt(4);
     for (int i = 0; i < changes; i++) {
-      int at = random.nextInt(frames.size());
-      byte[] frame = frames.get(at).clone();
+      int index = random.nextInt(frames.size());
+      byte[] frame = frames.get(index).clone();
       if (frame.length == 0) {
         continue; // emptied by an earlier mutation
       }
@@ -171,10 +171,10 @@ class ZkSessionFuzzTest {
         default -> {
           byte[] noise = new byte[random.nextInt(200)];
           random.nextBytes(noise);
-          frames.add(at, noise);
+          frames.add(index, noise);
         }
       }
-      frames.set(at, frame);
+      frames.set(index, frame);
     }
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     frames.forEach(all::writeBytes);
@@ -186,9 +186,9 @@ class ZkSessionFuzzTest {
     return values[random.nextInt(values.length)];
   }
 
-  private static void setInt(byte[] bytes, int at, int value) {
-    for (int i = 0; i < Integer.BYTES && at + i < bytes.length; i++) {
-      bytes[at + i] = (byte) (value >>> (24 - 8 * i));
+  private static void setInt(byte[] bytes, int position, int value) {
+    for (int i = 0; i < Integer.BYTES && position + i < bytes.length; i++) {
+      bytes[position + i] = (byte) (value >>> (24 - 8 * i));
     }
   }
 
@@ -200,11 +200,11 @@ class ZkSessionFuzzTest {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       socket.setSoTimeout(TIMEOUT_MS);
       socket.setTcpNoDelay(true);
-      int at = 0;
-      while (at < bytes.length) {
-        int length = Math.min(bytes.length - at, 1 + random.nextInt(300));
-        socket.getOutputStream().write(bytes, at, length);
-        at += length;
+      int position = 0;
+      while (position < bytes.length) {
+        int length = Math.min(bytes.length - position, 1 + random.nextInt(300));
+        socket.getOutputStream().write(bytes, position, length);
+        position += length;
       }
       socket.shutdownOutput();
       socket.getInputStream().readAllBytes();

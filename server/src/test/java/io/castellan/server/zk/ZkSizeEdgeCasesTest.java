@@ -97,11 +97,11 @@ class ZkSizeEdgeCasesTest {
     replacementAcl.add(Acl.OPEN.get(0));
     try (TestZkServer server = TestZkServer.start(directory);
         RawZkClient client = connect(server)) {
-      List<Acl> open = new ArrayList<>(manyAcls);
-      open.add(Acl.OPEN.get(0));
-      client.send(1, OpCode.CREATE, new Create.Request("/acl", null, open, 0)::write);
+      List<Acl> initialAcl = new ArrayList<>(manyAcls);
+      initialAcl.add(Acl.OPEN.get(0));
+      client.send(1, OpCode.CREATE, new Create.Request("/acl", null, initialAcl, 0)::write);
       assertEquals(0, client.receive().header().err());
-      assertEquals(open, acl(client));
+      assertEquals(initialAcl, acl(client));
       client.send(2, OpCode.SET_ACL, new SetAcl.Request("/acl", replacementAcl, 0)::write);
       assertEquals(0, client.receive().header().err());
     }

@@ -77,7 +77,7 @@ class ZooKeeperServerTest {
   void multiIsAtomic() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
-      List<OpResult> done =
+      List<OpResult> results =
           client.multi(
               List.of(
                   Op.create("/m", DATA, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT),
@@ -85,8 +85,8 @@ class ZooKeeperServerTest {
                   Op.setData("/m", new byte[1], 0),
                   Op.check("/m", 1),
                   Op.delete("/m/c", -1)));
-      assertEquals(5, done.size());
-      assertEquals(1, ((OpResult.SetDataResult) done.get(2)).getStat().getVersion());
+      assertEquals(5, results.size());
+      assertEquals(1, ((OpResult.SetDataResult) results.get(2)).getStat().getVersion());
       KeeperException failed =
           assertThrows(
               KeeperException.BadVersionException.class,

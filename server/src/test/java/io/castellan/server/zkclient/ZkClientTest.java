@@ -115,9 +115,9 @@ final class ZkClientTest {
   @Test
   void translatesPathsUnderChroot() throws Exception {
     try (ZkClient inner = open("/x/y")) {
-      CompletableFuture<KeeperError> made = new CompletableFuture<>();
-      inner.createChroot(Acl.OPEN, made::complete);
-      assertEquals(KeeperError.OK, made.get(10, TimeUnit.SECONDS));
+      CompletableFuture<KeeperError> chrootCreated = new CompletableFuture<>();
+      inner.createChroot(Acl.OPEN, chrootCreated::complete);
+      assertEquals(KeeperError.OK, chrootCreated.get(10, TimeUnit.SECONDS));
       assertEquals("/n", create(inner, "/n", CreateMode.PERSISTENT).get().path());
       assertTrue(call(done -> client.exists("/x/y/n", false, done::accept)).isOk());
       call(done -> inner.getData("/n", true, done::accept));
@@ -307,16 +307,17 @@ final class ZkClientTest {
   void closesSessionOfPreviousProcessBeforeOpeningNewSession() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
-    ZkSessionCredentials key =
-        requireNonNull(ZkSessionCredentials.fromLine(recorder.lastKey.toLine()));
-    ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withAbandoned(key);
+    ZkSessionCredentials credentials =
+        requireNonNull(ZkSessionCredentials.fromLine(recorder.lastCredentials.toLine()));
+    ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withAbandoned(credentials);
     try (ZkClient successor =
         ZkClient.start(
             ZkEndpoints.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
       assertEquals(
           KeeperError.NO_NODE, call(done -> successor.exists("/e", false, done::accept)).error());
     }
-    ZkSessionCredentials wrong = new ZkSessionCredentials(key.sessionId() + 1, key.password());
+    ZkSessionCredentials wrong =
+        new ZkSessionCredentials(credentials.sessionId() + 1, credentials.password());
     try (ZkClient successor =
         ZkClient.start(
             ZkEndpoints.tcp(transport, List.of(server.address())),
@@ -368,10 +369,10 @@ final class ZkClientTest {
         recorder);
   }
 
-  private ZkResult<Create.Response> create(ZkClient on, String path, CreateMode mode)
+  private ZkResult<Create.Response> create(ZkClient zkClient, String path, CreateMode mode)
       throws Exception {
     CompletableFuture<ZkResult<Create.Response>> response = new CompletableFuture<>();
-    on.create(path, bytes("x"), Acl.OPEN, mode, response::complete);
+    zkClient.create(path, bytes("x"), Acl.OPEN, mode, response::complete);
     return response.get(10, TimeUnit.SECONDS);
   }
 
@@ -399,7 +400,7 @@ final class ZkClientTest {
 
   /** Records the client's notifications in order. */
   private final class RecordingListener implements ZkSessionEventListener {
-    volatile ZkSessionCredentials lastKey = new ZkSessionCredentials(0, new byte[16]);
+    volatile ZkSessionCredentials lastCredentials = new ZkSessionCredentials(0, new byte[16]);
     private final BlockingQueue<String> events = new ArrayBlockingQueue<>(1000);
 
     /** Returns the next notification that starts with a prefix. */
@@ -415,7 +416,7 @@ final class ZkClientTest {
 
     @Override
     public void onConnected(ZkSessionCredentials session) {
-      lastKey = session;
+      lastCredentials = session;
       record("CONNECTED");
     }
 

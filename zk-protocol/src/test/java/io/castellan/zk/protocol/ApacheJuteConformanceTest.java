@@ -338,7 +338,7 @@ class ApacheJuteConformanceTest {
     long seed = new Random().nextLong();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
-      byte[] apache = bytes(fill(apacheClass(recordMapping), random));
+      byte[] apache = bytes(randomRecord(apacheClass(recordMapping), random));
       byte[] castellan = reserialize(recordMapping, apache);
       assertArrayEquals(apache, castellan, "seed " + seed + " round " + round);
       Record apacheCopy =
@@ -353,7 +353,7 @@ class ApacheJuteConformanceTest {
   @MethodSource("pairs")
   void rejectsTruncatedRecordsAndInvalidLengths(RecordMapping recordMapping) throws Exception {
     long seed = new Random().nextLong();
-    byte[] whole = bytes(fill(apacheClass(recordMapping), new Random(seed)));
+    byte[] whole = bytes(randomRecord(apacheClass(recordMapping), new Random(seed)));
     int rejections = 0;
     for (int size = 0; size < whole.length; size++) {
       byte[] truncated = Arrays.copyOf(whole, size);
@@ -407,7 +407,7 @@ class ApacheJuteConformanceTest {
     return out.toByteArray();
   }
 
-  private static Record fill(Class<?> type, Random random) throws Exception {
+  private static Record randomRecord(Class<?> type, Random random) throws Exception {
     Object record = type.getDeclaredConstructor().newInstance();
     for (Method method : type.getMethods()) {
       if (method.getName().startsWith("set") && method.getParameterCount() == 1) {
@@ -437,7 +437,7 @@ class ApacheJuteConformanceTest {
       }
       return values;
     } else if (type instanceof Class<?> record && Record.class.isAssignableFrom(record)) {
-      return fill(record, random);
+      return randomRecord(record, random);
     }
     return fail("Unsupported field type " + type);
   }

@@ -53,14 +53,14 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
     PendingWrite next;
     while (stream == null && (next = pendingWrites.poll()) != null) {
       if (next.message() instanceof RecordsStream newStream) {
-        begin(ctx, newStream);
+        beginStream(ctx, newStream);
       } else {
         ctx.write(next.message(), next.promise());
       }
     }
   }
 
-  private void begin(ChannelHandlerContext ctx, RecordsStream newStream) {
+  private void beginStream(ChannelHandlerContext ctx, RecordsStream newStream) {
     stream = newStream;
     remainingBytes = newStream.sizeInBytes();
     setWritable(ctx, false);

@@ -25,7 +25,7 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
    * The initial buffer capacity for a partial frame, unless the frame is shorter or more bytes have
    * already arrived.
    */
-  private static final int FIRST_CAPACITY = 512;
+  private static final int INITIAL_CAPACITY = 512;
 
   private final IntSupplier maxFrameBytes;
   private final UnfinishedFrames unfinished;
@@ -127,11 +127,11 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   private void completePartial(ChannelHandlerContext ctx, ByteBuf in) {
     while (partial != null && in.isReadable()) {
       int frameSize = expectedFrameSize(partial);
-      int missing = frameSize - partial.readableBytes();
-      int moved = Math.min(missing, in.readableBytes());
-      ensureCapacity(partial, moved, frameSize);
-      partial.writeBytes(in, moved);
-      if (moved == missing && frameSize > LENGTH_BYTES) {
+      int missingBytes = frameSize - partial.readableBytes();
+      int bytesToCopy = Math.min(missingBytes, in.readableBytes());
+      ensureCapacity(partial, bytesToCopy, frameSize);
+      partial.writeBytes(in, bytesToCopy);
+      if (bytesToCopy == missingBytes && frameSize > LENGTH_BYTES) {
         ByteBuf frame = partial.skipBytes(LENGTH_BYTES);
         partial = null;
         updateHeldBytes(0);
@@ -161,9 +161,9 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   }
 
   private void updateHeldBytes(int capacity) {
-    int additionalBytes = capacity - heldBytes;
+    int deltaBytes = capacity - heldBytes;
     heldBytes = capacity;
-    unfinished.add(additionalBytes);
+    unfinished.add(deltaBytes);
   }
 
   /** Returns the memory used by the partial frame. May be called from any thread. */
@@ -206,7 +206,7 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
     int received = in.readableBytes();
     int frameSize = received < LENGTH_BYTES ? LENGTH_BYTES : expectedFrameSize(in);
     int capacity =
-        Math.max(received, (int) Math.min(frameSize, Math.max(FIRST_CAPACITY, 2L * received)));
+        Math.max(received, (int) Math.min(frameSize, Math.max(INITIAL_CAPACITY, 2L * received)));
     partial = ctx.alloc().directBuffer(capacity);
     partial.writeBytes(in);
     updateHeldBytes(capacity);

@@ -39,9 +39,9 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise)
       throws Exception {
-    ByteBuf whole = message instanceof OutboundFrame frame ? frame.whole() : null;
-    if (whole != null) {
-      ctx.write(whole, promise);
+    ByteBuf singleBuffer = message instanceof OutboundFrame frame ? frame.whole() : null;
+    if (singleBuffer != null) {
+      ctx.write(singleBuffer, promise);
     } else {
       super.write(ctx, message, promise);
     }

@@ -26,7 +26,7 @@ abstract class BlockCompressionOutputStream extends OutputStream {
   public final void write(int b) throws IOException {
     block[filled++] = (byte) b;
     if (filled == block.length) {
-      drain();
+      flushBlock();
     }
   }
 
@@ -42,7 +42,7 @@ abstract class BlockCompressionOutputStream extends OutputStream {
       at += count;
       left -= count;
       if (filled == block.length) {
-        drain();
+        flushBlock();
       }
     }
   }
@@ -53,11 +53,11 @@ abstract class BlockCompressionOutputStream extends OutputStream {
       return;
     }
     closed = true;
-    drain();
+    flushBlock();
     writeEnd();
   }
 
-  private void drain() throws IOException {
+  private void flushBlock() throws IOException {
     if (filled > 0) {
       writeBlock(block, filled);
       filled = 0;

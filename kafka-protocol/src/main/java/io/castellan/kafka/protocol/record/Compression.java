@@ -81,10 +81,10 @@ public enum Compression {
   }
 
   /** Closes a decompression stream that may not have been fully read, ignoring errors. */
-  static void closeStream(@Nullable InputStream open) {
-    if (open != null) {
+  static void closeStream(@Nullable InputStream stream) {
+    if (stream != null) {
       try {
-        open.close();
+        stream.close();
       } catch (IOException e) {
         // The stream reads from memory and is being discarded, so the error does not matter.
         return;

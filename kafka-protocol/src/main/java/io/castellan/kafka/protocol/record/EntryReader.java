@@ -17,8 +17,8 @@ import java.io.Closeable;
  * <p>Reusable, but not thread-safe. It must be closed, because codecs use native memory.
  */
 public final class EntryReader implements Closeable {
-  private final RecordReader batches;
-  private final LegacyReader messages;
+  private final RecordReader batchReader;
+  private final LegacyReader legacyReader;
   private boolean legacy;
 
   /**
@@ -27,8 +27,8 @@ public final class EntryReader implements Closeable {
    * @param maxRecordBytes the maximum decompressed size of a record
    */
   public EntryReader(int maxRecordBytes) {
-    batches = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes);
-    messages = new LegacyReader(maxRecordBytes);
+    batchReader = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes);
+    legacyReader = new LegacyReader(maxRecordBytes);
   }
 
   /**
@@ -39,9 +39,9 @@ public final class EntryReader implements Closeable {
   public EntryReader open(Records entry) throws InvalidRecordException {
     legacy = entry.magic() < RecordBatch.MAGIC;
     if (legacy) {
-      messages.open(entry.legacy());
+      legacyReader.open(entry.legacy());
     } else {
-      batches.open(entry.batch());
+      batchReader.open(entry.batch());
     }
     return this;
   }
@@ -53,17 +53,17 @@ public final class EntryReader implements Closeable {
    * @throws InvalidRecordException if the record is malformed
    */
   public boolean next() throws InvalidRecordException {
-    return legacy ? messages.next() : batches.next();
+    return legacy ? legacyReader.next() : batchReader.next();
   }
 
   /** Returns a view of the current record, valid until the next call to {@link #next}. */
   public Record record() {
-    return legacy ? messages.record() : batches.record();
+    return legacy ? legacyReader.record() : batchReader.record();
   }
 
   @Override
   public void close() {
-    batches.close();
-    messages.close();
+    batchReader.close();
+    legacyReader.close();
   }
 }

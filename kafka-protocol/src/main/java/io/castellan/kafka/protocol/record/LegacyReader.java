@@ -36,7 +36,7 @@ public final class LegacyReader implements Closeable {
   private @Nullable InputStream in;
   private byte[] array = EMPTY;
   private ByteBuf window = Unpooled.EMPTY_BUFFER;
-  private long innerBase;
+  private long innerBaseOffset;
   private long decompressedBytes;
   private int ordinal;
   private boolean wrapped;
@@ -85,7 +85,7 @@ public final class LegacyReader implements Closeable {
     if (wrapper.valueSize() < 0) {
       throw invalid("Compressed wrapper message has a null value");
     }
-    innerBase = 0;
+    innerBaseOffset = 0;
     if (wrapper.magic() > 0 && wrapper.offset() != 0) {
       long last = lastInnerOffset(codec);
       if (wrapper.offset() < last) {
@@ -96,12 +96,12 @@ public final class LegacyReader implements Closeable {
                 + last
                 + ")");
       }
-      innerBase = wrapper.offset() - last;
+      innerBaseOffset = wrapper.offset() - last;
     }
-    start(codec);
+    openStream(codec);
   }
 
-  private void start(Compression codec) throws InvalidRecordException {
+  private void openStream(Compression codec) throws InvalidRecordException {
     decompressedBytes = 0;
     try {
       in =
@@ -113,7 +113,7 @@ public final class LegacyReader implements Closeable {
   }
 
   private long lastInnerOffset(Compression codec) throws InvalidRecordException {
-    start(codec);
+    openStream(codec);
     long last = -1;
     while (readMessage()) {
       last = message.offset();
@@ -153,7 +153,7 @@ public final class LegacyReader implements Closeable {
         message.magic() > 0 && wrapper.timestampType() == TimestampType.LOG_APPEND_TIME;
     setCurrentRecord(
         message,
-        wrapper.magic() > 0 ? innerBase + message.offset() : message.offset(),
+        wrapper.magic() > 0 ? innerBaseOffset + message.offset() : message.offset(),
         appendTime ? wrapper.timestamp() : message.timestamp());
     ordinal++;
     return true;
@@ -182,21 +182,21 @@ public final class LegacyReader implements Closeable {
   }
 
   private void closeStream() {
-    InputStream open = in;
+    InputStream stream = in;
     in = null;
-    Compression.closeStream(open);
+    Compression.closeStream(stream);
   }
 
-  private void setCurrentRecord(LegacyMessages from, long offset, long timestamp) {
-    record.window = from.buffer();
+  private void setCurrentRecord(LegacyMessages source, long offset, long timestamp) {
+    record.window = source.buffer();
     record.offset = offset;
     record.offsetDelta = ordinal;
     record.timestamp = timestamp;
-    record.sizeInBytes = from.sizeInBytes();
-    record.keySize = from.keySize();
-    record.keyIndex = from.keyIndex();
-    record.valueSize = from.valueSize();
-    record.valueIndex = from.valueIndex();
+    record.sizeInBytes = source.sizeInBytes();
+    record.keySize = source.keySize();
+    record.keyIndex = source.keyIndex();
+    record.valueSize = source.valueSize();
+    record.valueIndex = source.valueIndex();
     record.endIndex = record.valueIndex + Math.max(record.valueSize, 0);
     record.headersIndex = record.endIndex;
     record.headerCount = 0;
@@ -270,11 +270,11 @@ public final class LegacyReader implements Closeable {
   }
 
   private void grow(int minCapacity) {
-    int larger =
+    int newCapacity =
         Math.max(
             MIN_WINDOW_BYTES,
             Math.min(minCapacity, Math.max(INITIAL_WINDOW_BYTES, array.length * 2)));
-    array = Arrays.copyOf(array, larger);
+    array = Arrays.copyOf(array, newCapacity);
     window = Unpooled.wrappedBuffer(array);
   }
 

@@ -71,7 +71,7 @@ public final class LegacySetBuilder {
     }
     count++;
     lastOffset = record.offset();
-    long timestamp = appendTime() ? appendTimeMs : record.timestamp();
+    long timestamp = usesLogAppendTime() ? appendTimeMs : record.timestamp();
     maxTimestamp = Math.max(maxTimestamp, timestamp);
     if (codec == Compression.NONE) {
       write(out, record.offset(), timestamp, record);
@@ -81,10 +81,10 @@ public final class LegacySetBuilder {
     // KIP-31: inner offsets are relative in magic 1, so that the leader does not need to recompress
     // the set to assign offsets.
     write(to, magic == 0 ? record.offset() : record.offset() - firstOffset, timestamp, record);
-    OutputStream into = compressor;
+    OutputStream compressorStream = compressor;
     try {
-      if (into != null) {
-        to.readBytes(into, to.readableBytes());
+      if (compressorStream != null) {
+        to.readBytes(compressorStream, to.readableBytes());
         to.clear();
       }
     } catch (IOException e) {
@@ -109,7 +109,7 @@ public final class LegacySetBuilder {
       abandon();
       return;
     }
-    closeCodec();
+    closeCompressor();
     if (codec != Compression.NONE) {
       int valueLengthIndex = start + (magic == 0 ? WRAPPER_V0 : WRAPPER_V1) - 4;
       writeHeader(out, start, lastOffset, out.writerIndex() - start, codec.id(), maxTimestamp);
@@ -121,11 +121,11 @@ public final class LegacySetBuilder {
 
   /** Discards the message set and restores the buffer's writer index. */
   public void abandon() {
-    closeCodec();
+    closeCompressor();
     out.writerIndex(start);
   }
 
-  private boolean appendTime() {
+  private boolean usesLogAppendTime() {
     return magic > 0 && timestampType == TimestampType.LOG_APPEND_TIME;
   }
 
@@ -156,7 +156,7 @@ public final class LegacySetBuilder {
         .setByte(at + RecordBatch.MAGIC_OFFSET, magic)
         .setByte(
             at + LegacyMessages.ATTRIBUTES_OFFSET,
-            appendTime() ? codecBits | RecordBatch.TIMESTAMP_TYPE_BIT : codecBits);
+            usesLogAppendTime() ? codecBits | RecordBatch.TIMESTAMP_TYPE_BIT : codecBits);
     if (magic > 0) {
       to.setLong(at + LegacyMessages.TIMESTAMP_OFFSET, timestamp);
     }
@@ -168,20 +168,20 @@ public final class LegacySetBuilder {
   }
 
   private ByteBuf staging() {
-    ByteBuf open = staging;
-    if (open == null) {
+    ByteBuf buffer = staging;
+    if (buffer == null) {
       try {
         compressor = codec.newOutputStream(out, codec.defaultLevel(), magic);
       } catch (IOException e) {
         throw new UncheckedIOException("Failed to open the compression stream", e);
       }
-      open = out.alloc().heapBuffer();
-      staging = open;
+      buffer = out.alloc().heapBuffer();
+      staging = buffer;
     }
-    return open;
+    return buffer;
   }
 
-  private void closeCodec() {
+  private void closeCompressor() {
     try {
       if (compressor != null) {
         compressor.close();

@@ -64,12 +64,12 @@ final class Lz4InputStream extends InputStream {
       throw new IOException("LZ4 frames with a dictionary are not supported");
     }
     blockChecksums = (flags & BLOCK_CHECKSUM_BIT) != 0;
-    int blockSize = (buffer.getByte(index + 5) >>> 4) & 0x7;
-    if (blockSize < 4) {
+    int blockSizeCode = (buffer.getByte(index + 5) >>> 4) & 0x7;
+    if (blockSizeCode < 4) {
       throw new IOException(
-          "Invalid LZ4 frame block size code: " + blockSize + " (expected: 4 to 7)");
+          "Invalid LZ4 frame block size code: " + blockSizeCode + " (expected: 4 to 7)");
     }
-    maxBlockBytes = 1 << (8 + 2 * blockSize);
+    maxBlockBytes = 1 << (8 + 2 * blockSizeCode);
     int headerBytes = (flags & CONTENT_SIZE_BIT) != 0 ? 15 : 7;
     if (length < headerBytes) {
       throw new IOException(
@@ -81,12 +81,12 @@ final class Lz4InputStream extends InputStream {
     this.index = index + headerBytes;
   }
 
-  private void verifyHeader(int frame, int headerBytes) throws IOException {
+  private void verifyHeader(int frameIndex, int headerBytes) throws IOException {
     byte[] descriptor = new byte[headerBytes - 5];
-    buffer.getBytes(frame + 4, descriptor);
+    buffer.getBytes(frameIndex + 4, descriptor);
     int computed =
         Lz4Factories.HASHES.hash32().hash(descriptor, 0, descriptor.length, 0) >>> 8 & 0xff;
-    int stored = buffer.getByte(frame + headerBytes - 1) & 0xff;
+    int stored = buffer.getByte(frameIndex + headerBytes - 1) & 0xff;
     if (computed != stored) {
       throw new IOException(
           String.format(
@@ -128,15 +128,15 @@ final class Lz4InputStream extends InputStream {
     if (endIndex - index < 4) {
       throw new IOException("LZ4 frame is truncated before its end mark");
     }
-    int field = buffer.getIntLE(index);
+    int sizeField = buffer.getIntLE(index);
     index += 4;
     blockIndex = 0;
     blockEnd = 0;
-    if (field == 0) {
+    if (sizeField == 0) {
       ended = true;
       return;
     }
-    int size = field & ~STORED_BIT;
+    int size = sizeField & ~STORED_BIT;
     int withChecksum = blockChecksums ? size + 4 : size;
     if (size > maxBlockBytes || withChecksum > endIndex - index) {
       throw new IOException(
@@ -154,7 +154,7 @@ final class Lz4InputStream extends InputStream {
       verifyBlockChecksum(size);
     }
     index += withChecksum;
-    if ((field & STORED_BIT) != 0) {
+    if ((sizeField & STORED_BIT) != 0) {
       byte[] stored = compressed;
       compressed = block;
       block = stored;

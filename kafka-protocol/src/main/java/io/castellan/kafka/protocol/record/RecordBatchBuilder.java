@@ -216,11 +216,11 @@ public final class RecordBatchBuilder {
   public static void writeEmpty(RecordBatch from, ByteBuf out) {
     int start = out.writerIndex();
     out.writeBytes(from.buffer(), from.index(), RecordBatch.HEADER_SIZE);
-    int kept =
+    int keptAttributes =
         RecordBatch.TIMESTAMP_TYPE_BIT | RecordBatch.TRANSACTIONAL_BIT | RecordBatch.CONTROL_BIT;
     out.setInt(
             start + RecordBatch.LENGTH_OFFSET, RecordBatch.HEADER_SIZE - RecordBatch.LOG_OVERHEAD)
-        .setShort(start + RecordBatch.ATTRIBUTES_OFFSET, from.attributes() & kept)
+        .setShort(start + RecordBatch.ATTRIBUTES_OFFSET, from.attributes() & keptAttributes)
         .setLong(start + RecordBatch.BASE_TIMESTAMP_OFFSET, RecordBatch.NO_TIMESTAMP)
         .setInt(start + RecordBatch.COUNT_OFFSET, 0);
     RecordBatch empty = new RecordBatch().wrap(out, start);
@@ -313,17 +313,17 @@ public final class RecordBatchBuilder {
   }
 
   private ByteBuf staging() {
-    ByteBuf open = staging;
-    if (open == null) {
+    ByteBuf buffer = staging;
+    if (buffer == null) {
       try {
         compressor = compression.newOutputStream(out, level);
       } catch (IOException e) {
         throw new UncheckedIOException("Failed to open the compression stream", e);
       }
-      open = out.alloc().heapBuffer();
-      staging = open;
+      buffer = out.alloc().heapBuffer();
+      staging = buffer;
     }
-    return open;
+    return buffer;
   }
 
   private void releaseStaging() {

@@ -177,7 +177,7 @@ public final class RecordReader implements Closeable {
   /** Closes the decompression stream and resets the reader, which can be opened again. */
   @Override
   public void close() {
-    InputStream open = in;
+    InputStream stream = in;
     in = null;
     window = Unpooled.EMPTY_BUFFER;
     position = 0;
@@ -187,7 +187,7 @@ public final class RecordReader implements Closeable {
     if (array.length > WINDOW_BYTES) {
       array = EMPTY;
     }
-    Compression.closeStream(open);
+    Compression.closeStream(stream);
   }
 
   private int readRecordLength() throws InvalidRecordException {
@@ -213,15 +213,15 @@ public final class RecordReader implements Closeable {
     record.valueSize = readSize("value length", -1);
     record.valueIndex = position;
     skip(record.valueSize);
-    int headers = readVarint("header count");
+    int headerCount = readVarint("header count");
     // Each header takes at least two bytes.
-    if (headers < 0 || headers > recordBytesLeft / 2) {
+    if (headerCount < 0 || headerCount > recordBytesLeft / 2) {
       throw invalid(
-          "Invalid header count: " + headers + " (expected: 0 to " + recordBytesLeft / 2 + ")");
+          "Invalid header count: " + headerCount + " (expected: 0 to " + recordBytesLeft / 2 + ")");
     }
-    record.headerCount = headers;
+    record.headerCount = headerCount;
     record.headersIndex = position;
-    for (int i = 0; i < headers; i++) {
+    for (int i = 0; i < headerCount; i++) {
       skip(readSize("header key length", 0));
       skip(readSize("header value length", -1));
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Records {
   /** The size of an entry up to and including its magic byte. */
-  private static final int UP_TO_MAGIC = RecordBatch.MAGIC_OFFSET + 1;
+  private static final int HEADER_SIZE_UP_TO_MAGIC = RecordBatch.MAGIC_OFFSET + 1;
 
   private final RecordBatch batch = new RecordBatch();
   private final LegacyMessages legacy = new LegacyMessages();
@@ -90,7 +90,7 @@ public final class Records {
               + LegacyMessages.MIN_MESSAGE_SIZE
               + ")");
     }
-    if (left < UP_TO_MAGIC) {
+    if (left < HEADER_SIZE_UP_TO_MAGIC) {
       return false;
     }
     byte magic = b.getByte(start + RecordBatch.MAGIC_OFFSET);
@@ -98,14 +98,14 @@ public final class Records {
       throw InvalidRecordException.corrupt(
           start, "Invalid magic: " + magic + " (expected: 0, 1 or 2)");
     }
-    int smallest = smallestEntry(magic) - RecordBatch.LOG_OVERHEAD;
-    if (length < smallest) {
+    int minLength = smallestEntry(magic) - RecordBatch.LOG_OVERHEAD;
+    if (length < minLength) {
       throw InvalidRecordException.corrupt(
           start,
           "Invalid log entry length: "
               + length
               + " (expected: >= "
-              + smallest
+              + minLength
               + " for magic "
               + magic
               + ")");

@@ -16,7 +16,7 @@ import java.io.OutputStream;
  * same limit, so existing data does not need more.
  */
 final class ZstdCodec {
-  private static final int OUT_BYTES = 16 * 1024;
+  private static final int WRITE_BUFFER_BYTES = 16 * 1024;
 
   private ZstdCodec() {}
 
@@ -26,6 +26,7 @@ final class ZstdCodec {
 
   static OutputStream newOutputStream(OutputStream out, int level) throws IOException {
     return new BufferedOutputStream(
-        new ZstdOutputStreamNoFinalizer(out, RecyclingBufferPool.INSTANCE, level), OUT_BYTES);
+        new ZstdOutputStreamNoFinalizer(out, RecyclingBufferPool.INSTANCE, level),
+        WRITE_BUFFER_BYTES);
   }
 }

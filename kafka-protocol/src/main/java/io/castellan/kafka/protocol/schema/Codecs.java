@@ -53,9 +53,9 @@ public final class Codecs {
   @SuppressWarnings("unchecked")
   public <T extends Record> Codec<T> of(Class<T> type, int version) {
     @Nullable Codec<?>[] versions = byType.get(type);
-    Codec<?> known =
+    Codec<?> cached =
         versions != null && version >= 0 && version < versions.length ? versions[version] : null;
-    return known != null ? (Codec<T>) known : (Codec<T>) build(type, version);
+    return cached != null ? (Codec<T>) cached : (Codec<T>) build(type, version);
   }
 
   private <T extends Record> Codec<?> build(Class<T> type, int version) {

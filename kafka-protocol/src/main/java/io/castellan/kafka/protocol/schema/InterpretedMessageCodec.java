@@ -168,10 +168,10 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
 
   private static void writeStruct(MessageSchema schema, Object message, WireWriter out) {
     for (FieldSchema field : schema.unwritable()) {
-      requireDefault(schema, field, value(field, message));
+      requireDefault(schema, field, fieldValue(field, message));
     }
     for (FieldSchema field : schema.fixed()) {
-      writeField(schema, field, value(field, message), out);
+      writeField(schema, field, fieldValue(field, message), out);
     }
     if (schema.flexible()) {
       out.writeUnsignedVarint(countTags(schema, message));
@@ -189,7 +189,7 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
   private static int countTags(MessageSchema schema, Object message) {
     int count = 0;
     for (FieldSchema field : schema.tagged()) {
-      if (!Objects.equals(value(field, message), field.defaultValue())) {
+      if (!Objects.equals(fieldValue(field, message), field.defaultValue())) {
         count++;
       }
     }
@@ -202,7 +202,7 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
    */
   static void writeTags(MessageSchema schema, Object message, WireWriter out) {
     for (FieldSchema field : schema.tagged()) {
-      Object value = value(field, message);
+      Object value = fieldValue(field, message);
       if (!Objects.equals(value, field.defaultValue())) {
         int start = out.beginTag(field.tag());
         if (field.nullable() && field.type() instanceof FieldType.Struct struct) {
@@ -301,7 +301,7 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
     }
   }
 
-  static @Nullable Object value(FieldSchema field, Object message) {
+  static @Nullable Object fieldValue(FieldSchema field, Object message) {
     try {
       return field.accessor().invoke(message);
     } catch (IllegalAccessException | InvocationTargetException e) {

@@ -57,11 +57,11 @@ final class MessageCodecCompiler {
     }
     // Adapt the constructor from (fixed and tagged fields, in component order)R to (fixed...,
     // Object[] tags, WireReader)R.
-    build = pickTagged(schema, build);
+    build = extractTaggedFields(schema, build);
     int fixedCount = schema.fixed().size();
     if (!schema.tagged().isEmpty()) {
       MethodHandle tags =
-          supportMethod(
+          helperMethod(
               "readTags", Object[].class, MessageSchema.class, Object[].class, WireReader.class);
       build =
           MethodHandles.foldArguments(
@@ -69,7 +69,7 @@ final class MessageCodecCompiler {
     } else if (schema.flexible()) {
       build =
           MethodHandles.foldArguments(
-              build, fixedCount, supportMethod("skipTags", void.class, WireReader.class));
+              build, fixedCount, helperMethod("skipTags", void.class, WireReader.class));
     }
     for (int i = fixedCount - 1; i >= 0; i--) {
       build = MethodHandles.foldArguments(build, i, fieldReader(schema, schema.fixed().get(i)));
@@ -77,7 +77,7 @@ final class MessageCodecCompiler {
     return build;
   }
 
-  private static MethodHandle pickTagged(MessageSchema schema, MethodHandle build)
+  private static MethodHandle extractTaggedFields(MessageSchema schema, MethodHandle build)
       throws ReflectiveOperationException {
     int fixedCount = schema.fixed().size();
     boolean anyTags = !schema.tagged().isEmpty();
@@ -98,7 +98,7 @@ final class MessageCodecCompiler {
         continue;
       }
       order[i] = fixedCount;
-      MethodHandle pick = supportMethod("pick", Object.class, int.class, Object[].class);
+      MethodHandle pick = helperMethod("pick", Object.class, int.class, Object[].class);
       pick = MethodHandles.insertArguments(pick, 0, field.index());
       picked =
           MethodHandles.filterArguments(
@@ -115,7 +115,7 @@ final class MessageCodecCompiler {
     MethodHandle read = valueReader(field.type(), field.nullable(), schema.flexible());
     Class<?> type = field.accessor().getReturnType();
     if (!type.isPrimitive() && !field.nullable()) {
-      MethodHandle required = supportMethod("required", Object.class, Object.class);
+      MethodHandle required = helperMethod("required", Object.class, Object.class);
       read =
           MethodHandles.filterReturnValue(
               read, required.asType(methodType(type, read.type().returnType())));
@@ -127,14 +127,14 @@ final class MessageCodecCompiler {
       throws ReflectiveOperationException {
     if (type instanceof FieldType.ArrayOf array) {
       if (array.element() == FieldType.Scalar.INT32) {
-        MethodHandle ints = supportMethod("readInts", List.class, boolean.class, WireReader.class);
+        MethodHandle ints = helperMethod("readInts", List.class, boolean.class, WireReader.class);
         return MethodHandles.insertArguments(ints, 0, compact);
       }
       MethodHandle element =
           valueReader(array.element(), false, compact)
               .asType(methodType(Object.class, WireReader.class));
       MethodHandle list =
-          supportMethod(
+          helperMethod(
               "readList",
               List.class,
               MethodHandle.class,
@@ -150,7 +150,7 @@ final class MessageCodecCompiler {
         return read;
       }
       MethodHandle nullableHandle =
-          supportMethod("readNullable", Object.class, MethodHandle.class, WireReader.class);
+          helperMethod("readNullable", Object.class, MethodHandle.class, WireReader.class);
       return MethodHandles.insertArguments(
               nullableHandle, 0, read.asType(methodType(Object.class, WireReader.class)))
           .asType(read.type());
@@ -180,7 +180,7 @@ final class MessageCodecCompiler {
     List<MethodHandle> steps = new ArrayList<>();
     for (FieldSchema field : schema.unwritable()) {
       MethodHandle check =
-          supportMethod(
+          helperMethod(
               "requireDefault", void.class, MessageSchema.class, FieldSchema.class, Object.class);
       check = MethodHandles.insertArguments(check, 0, schema, field);
       check = MethodHandles.filterArguments(check, 0, boxedAccessor(field));
@@ -192,11 +192,14 @@ final class MessageCodecCompiler {
     if (schema.flexible()) {
       steps.add(tagWriter(schema));
     }
-    MethodHandle all = MethodHandles.empty(STEP);
+    MethodHandle combined = MethodHandles.empty(STEP);
     for (int i = steps.size() - 1; i >= 0; i--) {
-      all = i == steps.size() - 1 ? steps.get(i) : MethodHandles.foldArguments(all, steps.get(i));
+      combined =
+          i == steps.size() - 1
+              ? steps.get(i)
+              : MethodHandles.foldArguments(combined, steps.get(i));
     }
-    return all;
+    return combined;
   }
 
   private static MethodHandle fieldWriter(MessageSchema schema, FieldSchema field)
@@ -207,7 +210,7 @@ final class MessageCodecCompiler {
         LOOKUP.unreflect(field.accessor()).asType(methodType(valueType, Object.class));
     if (!valueType.isPrimitive() && !field.nullable()) {
       MethodHandle required =
-          supportMethod(
+          helperMethod(
               "required", Object.class, MessageSchema.class, FieldSchema.class, Object.class);
       required = MethodHandles.insertArguments(required, 0, schema, field);
       get = MethodHandles.filterReturnValue(get, required.asType(methodType(valueType, valueType)));
@@ -221,12 +224,12 @@ final class MessageCodecCompiler {
     if (type instanceof FieldType.ArrayOf array) {
       if (array.element() == FieldType.Scalar.INT32) {
         MethodHandle ints =
-            supportMethod("writeInts", void.class, boolean.class, WireWriter.class, List.class);
+            helperMethod("writeInts", void.class, boolean.class, WireWriter.class, List.class);
         return MethodHandles.insertArguments(ints, 0, compact);
       }
       MethodHandle element = swapArguments(asObject(valueWriter(array.element(), false, compact)));
       MethodHandle list =
-          supportMethod(
+          helperMethod(
               "writeList",
               void.class,
               MethodHandle.class,
@@ -241,7 +244,7 @@ final class MessageCodecCompiler {
         return swapArguments(write);
       }
       MethodHandle nullableHandle =
-          supportMethod(
+          helperMethod(
               "writeNullable", void.class, MethodHandle.class, WireWriter.class, Object.class);
       return MethodHandles.insertArguments(nullableHandle, 0, write);
     }
@@ -269,18 +272,18 @@ final class MessageCodecCompiler {
     MethodHandle count =
         MethodHandles.dropArguments(MethodHandles.constant(int.class, 0), 0, Object.class);
     for (FieldSchema field : schema.tagged()) {
-      MethodHandle set = supportMethod("set", int.class, Object.class, Object.class);
+      MethodHandle set = helperMethod("set", int.class, Object.class, Object.class);
       set = MethodHandles.insertArguments(set, 0, field.defaultValue());
       set = MethodHandles.filterArguments(set, 0, boxedAccessor(field));
       // The sum handle has type (int, Object)int. The running count of tagged fields is folded in
       // as its first argument.
       MethodHandle sum =
           MethodHandles.filterArguments(
-              supportMethod("sum", int.class, int.class, int.class), 1, set);
+              helperMethod("sum", int.class, int.class, int.class), 1, set);
       count = MethodHandles.foldArguments(sum, count);
     }
     MethodHandle write =
-        supportMethod(
+        helperMethod(
             "writeTags",
             void.class,
             MessageSchema.class,
@@ -318,7 +321,7 @@ final class MessageCodecCompiler {
     return LOOKUP.findVirtual(WireWriter.class, name, methodType(void.class, type));
   }
 
-  private static MethodHandle supportMethod(String name, Class<?> result, Class<?>... parameters)
+  private static MethodHandle helperMethod(String name, Class<?> result, Class<?>... parameters)
       throws ReflectiveOperationException {
     return LOOKUP.findStatic(
         CompiledMessageCodecHelpers.class, name, methodType(result, parameters));

@@ -42,12 +42,12 @@ public final class MessageSchema {
             .toList();
     this.unwritable =
         fields.stream().filter(field -> !field.present() && !field.ignorable()).toList();
-    int least = flexible ? 1 : 0;
+    int minBytes = flexible ? 1 : 0;
     for (FieldSchema field : fixed) {
       boolean maybeNullStruct = field.nullable() && field.type() instanceof FieldType.Struct;
-      least += maybeNullStruct ? 1 : field.type().leastBytes(flexible);
+      minBytes += maybeNullStruct ? 1 : field.type().leastBytes(flexible);
     }
-    this.leastBytes = least;
+    this.leastBytes = minBytes;
   }
 
   /**

@@ -148,7 +148,7 @@ public final class OutboundFrame {
    *     caller must release each of them
    */
   public void transferTo(List<Object> parts) {
-    int before = parts.size();
+    int initialSize = parts.size();
     int recordsBytes = sizeInBytes - buffer.readableBytes();
     int transferred = 0;
     try {
@@ -165,9 +165,9 @@ public final class OutboundFrame {
         transferred++;
       }
     } catch (RuntimeException | Error e) {
-      List<Object> done = parts.subList(before, parts.size());
-      done.forEach(OutboundFrame::discard);
-      done.clear();
+      List<Object> addedParts = parts.subList(initialSize, parts.size());
+      addedParts.forEach(OutboundFrame::discard);
+      addedParts.clear();
       insertions
           .subList(transferred, insertions.size())
           .forEach(insertion -> insertion.records().release());

@@ -71,7 +71,7 @@ final class ReflectiveMessageSchemaBuilder {
     Since since = component.getAnnotation(Since.class);
     Until until = component.getAnnotation(Until.class);
     Tag tag = component.getAnnotation(Tag.class);
-    Default text = component.getAnnotation(Default.class);
+    Default defaultAnnotation = component.getAnnotation(Default.class);
     NullableSince nullableSince = component.getAnnotation(NullableSince.class);
     boolean nullableInJava = component.getAnnotatedType().isAnnotationPresent(Nullable.class);
     FieldType type = type(component, component.getAnnotatedType(), component.getGenericType());
@@ -82,7 +82,7 @@ final class ReflectiveMessageSchemaBuilder {
         (since == null || version >= since.value()) && (until == null || version < until.value()),
         nullableInJava && (nullableSince == null || version >= nullableSince.value()),
         tag == null ? -1 : tag.value(),
-        defaultValue(type, text == null ? null : text.value()),
+        defaultValue(type, defaultAnnotation == null ? null : defaultAnnotation.value()),
         component.isAnnotationPresent(Ignorable.class),
         component.getAccessor());
   }

@@ -19,7 +19,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class KafkaFrameDecoderTest {
-  private static final int MAX = 1 << 20;
+  private static final int MAX_FRAME_BYTES = 1 << 20;
 
   @Test
   void decodesSameFramesRegardlessOfReadBoundaries() {
@@ -34,7 +34,7 @@ class KafkaFrameDecoderTest {
         stream.writeInt(size);
         stream.writeBytes(content(size));
       }
-      EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(MAX));
+      EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(MAX_FRAME_BYTES));
       while (stream.isReadable()) {
         int piece =
             Math.min(
@@ -64,8 +64,9 @@ class KafkaFrameDecoderTest {
 
   @Test
   void rejectsInvalidFrameLengthAndDiscardsLaterInput() {
-    for (int invalidLength : new int[] {0, -1, Integer.MIN_VALUE, MAX + 1, Integer.MAX_VALUE}) {
-      EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(MAX));
+    for (int invalidLength :
+        new int[] {0, -1, Integer.MIN_VALUE, MAX_FRAME_BYTES + 1, Integer.MAX_VALUE}) {
+      EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(MAX_FRAME_BYTES));
       ByteBuf bytes = Unpooled.buffer().writeInt(invalidLength).writeLong(1);
       DecodeException error =
           assertThrows(DecodeException.class, () -> channel.writeInbound(bytes));
@@ -104,9 +105,10 @@ class KafkaFrameDecoderTest {
     List<EmbeddedChannel> channels = new ArrayList<>();
     int[] sent = {20_000, 60_000, 10_000, 30_000};
     for (int bytes : sent) {
-      EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(() -> MAX, unfinished));
+      EmbeddedChannel channel =
+          new EmbeddedChannel(new KafkaFrameDecoder(() -> MAX_FRAME_BYTES, unfinished));
       channels.add(channel);
-      channel.writeInbound(Unpooled.buffer().writeInt(MAX));
+      channel.writeInbound(Unpooled.buffer().writeInt(MAX_FRAME_BYTES));
       for (int piece = 0; piece < bytes; piece += 1000) {
         channel.writeInbound(Unpooled.buffer().writeZero(1000));
       }
@@ -125,7 +127,7 @@ class KafkaFrameDecoderTest {
         unfinished.bytes() < 100_000, () -> "bytes held by partial frames: " + unfinished.bytes());
     for (int survivor : new int[] {0, 2, 3}) {
       EmbeddedChannel channel = channels.get(survivor);
-      channel.writeInbound(Unpooled.buffer().writeZero(MAX - sent[survivor]));
+      channel.writeInbound(Unpooled.buffer().writeZero(MAX_FRAME_BYTES - sent[survivor]));
       ByteBuf frame = channel.readInbound();
       assertNotNull(frame, "connection " + survivor);
       frame.release();

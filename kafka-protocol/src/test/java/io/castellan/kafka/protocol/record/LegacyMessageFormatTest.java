@@ -112,10 +112,10 @@ class LegacyMessageFormatTest {
       convert(converter, below, out, DownConverter.Outcome.NOTHING);
       ByteBuf zstd = ApacheRecordBatchFixtures.magic2(0, Compression.ZSTD, records);
       convert(converter, zstd, out, DownConverter.Outcome.UNKNOWN_CODEC);
-      ByteBuf same = ApacheRecordBatchFixtures.legacy(1, Compression.NONE, records[0]);
+      ByteBuf alreadyMagic1 = ApacheRecordBatchFixtures.legacy(1, Compression.NONE, records[0]);
       assertEquals(0, out.readableBytes());
-      convert(converter, same, out, DownConverter.Outcome.CONVERTED);
-      assertEquals(ByteBufUtil.hexDump(same), ByteBufUtil.hexDump(out));
+      convert(converter, alreadyMagic1, out, DownConverter.Outcome.CONVERTED);
+      assertEquals(ByteBufUtil.hexDump(alreadyMagic1), ByteBufUtil.hexDump(out));
     }
   }
 
@@ -140,9 +140,9 @@ class LegacyMessageFormatTest {
         ApacheRecordBatchFixtures.parse(out).records()) {
       assertEquals(magic == 0 ? -1 : 1234, record.timestamp());
     }
-    List<Long> castellan = new ArrayList<>();
-    read(out, record -> castellan.add(record.timestamp()));
-    assertEquals(Collections.nCopies(9, magic == 0 ? -1L : 1234L), castellan);
+    List<Long> timestamps = new ArrayList<>();
+    read(out, record -> timestamps.add(record.timestamp()));
+    assertEquals(Collections.nCopies(9, magic == 0 ? -1L : 1234L), timestamps);
   }
 
   @Test
@@ -298,14 +298,14 @@ class LegacyMessageFormatTest {
   private static ByteBuf wrapper(ByteBuf inner) {
     ByteBuf out = Unpooled.buffer();
     out.writeLong(10).writeInt(0).writeInt(0).writeByte(1).writeByte(1).writeLong(5).writeInt(-1);
-    int valueLength = out.writerIndex();
+    int valueLengthIndex = out.writerIndex();
     out.writeInt(0);
     try (OutputStream codec = Compression.GZIP.newOutputStream(out)) {
       codec.write(ByteBufUtil.getBytes(inner));
     } catch (IOException e) {
       throw new AssertionError(e);
     }
-    out.setInt(valueLength, out.writerIndex() - valueLength - 4);
+    out.setInt(valueLengthIndex, out.writerIndex() - valueLengthIndex - 4);
     out.setInt(8, out.writerIndex() - 12);
     out.setInt(12, RecordChecksums.crc32(out, 16, out.writerIndex() - 16));
     return out;

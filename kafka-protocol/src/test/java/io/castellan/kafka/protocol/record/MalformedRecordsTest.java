@@ -102,8 +102,8 @@ class MalformedRecordsTest {
             0, codec, ApacheRecordBatchFixtures.random(new Random(8), 4));
     // Stop short of the end: a gzip or zstd stream ends with a trailer that is not needed to read
     // all records.
-    int all = good.readableBytes() - RecordBatch.HEADER_SIZE;
-    for (int keptBytes = 0; keptBytes < all - 16; keptBytes++) {
+    int bodyBytes = good.readableBytes() - RecordBatch.HEADER_SIZE;
+    for (int keptBytes = 0; keptBytes < bodyBytes - 16; keptBytes++) {
       ByteBuf truncated = good.copy(0, RecordBatch.HEADER_SIZE + keptBytes);
       truncated.setInt(8, RecordBatch.HEADER_SIZE + keptBytes - RecordBatch.LOG_OVERHEAD);
       assertThrows(

@@ -23,20 +23,20 @@ class ApacheMessageRoundTripTest {
 
   @Test
   void messagesRoundTripThroughLatestApacheKafka() {
-    assertTrue(roundTrips(ApacheMessageSchemaLoader.NEWEST) > 3000);
+    assertTrue(assertRoundTrips(ApacheMessageSchemaLoader.LATEST) > 3000);
   }
 
   @Test
   void messagesRoundTripThroughKafka39() {
-    assertTrue(roundTrips(ApacheMessageSchemaLoader.OLD) > 3000);
+    assertTrue(assertRoundTrips(ApacheMessageSchemaLoader.KAFKA_39) > 3000);
   }
 
-  private static int roundTrips(ApacheMessageSchemaLoader apache) {
+  private static int assertRoundTrips(ApacheMessageSchemaLoader apache) {
     int count = 0;
     for (ApiKey key : ApiKey.values()) {
       Map<String, Object> request = apache.schema(key.displayName() + "Request");
       boolean preview =
-          apache == ApacheMessageSchemaLoader.OLD
+          apache == ApacheMessageSchemaLoader.KAFKA_39
               && request != null
               && "true".equals(request.get("latestVersionUnstable"));
       for (String kind : List.of("Request", "Response")) {
@@ -47,7 +47,7 @@ class ApacheMessageRoundTripTest {
         VersionRange valid = VersionRange.of(schema.get("validVersions"));
         for (int version = valid.first(); version <= valid.last(); version++) {
           if (key.serves(version)) {
-            count += roundTrips(apache, key, kind, (short) version);
+            count += assertRoundTrips(apache, key, kind, (short) version);
           }
         }
       }
@@ -55,9 +55,9 @@ class ApacheMessageRoundTripTest {
     return count;
   }
 
-  private static int roundTrips(
+  private static int assertRoundTrips(
       ApacheMessageSchemaLoader apache, ApiKey key, String kind, short version) {
-    return roundTrips(
+    return assertRoundTrips(
         apache,
         key.displayName() + kind,
         version,
@@ -65,7 +65,7 @@ class ApacheMessageRoundTripTest {
   }
 
   /** Round-trips random messages of one version, and returns how many were checked. */
-  static <T extends Record> int roundTrips(
+  static <T extends Record> int assertRoundTrips(
       ApacheMessageSchemaLoader apache, String name, short version, Class<T> type) {
     Codec<T> codec = Codecs.interpreted().of(type, version);
     RandomKafkaMessageGenerator random =

@@ -25,14 +25,14 @@ final class ApacheMessageSchemaLoader {
   /**
    * The schemas and classes of the latest Apache Kafka release, loaded from the test class path.
    */
-  static final ApacheMessageSchemaLoader NEWEST =
+  static final ApacheMessageSchemaLoader LATEST =
       new ApacheMessageSchemaLoader(ApacheMessageSchemaLoader.class.getClassLoader());
 
   /**
    * The schemas and classes of Apache Kafka 3.9, the last release that has the message versions
    * removed in 4.0. They are loaded in a separate class loader.
    */
-  static final ApacheMessageSchemaLoader OLD = loadOldRelease();
+  static final ApacheMessageSchemaLoader KAFKA_39 = loadKafka39();
 
   private final ClassLoader loader;
   private final Class<?> cacheType;
@@ -48,9 +48,9 @@ final class ApacheMessageSchemaLoader {
     this.writableType = load("org.apache.kafka.common.protocol.Writable");
   }
 
-  private static ApacheMessageSchemaLoader loadOldRelease() {
+  private static ApacheMessageSchemaLoader loadKafka39() {
     Path jars = Path.of(Objects.requireNonNull(System.getProperty("castellan.stock.old")));
-    ClassLoader logging =
+    ClassLoader slf4jOnlyParent =
         new ClassLoader(ClassLoader.getPlatformClassLoader()) {
           @Override
           protected Class<?> findClass(String name) throws ClassNotFoundException {
@@ -66,7 +66,7 @@ final class ApacheMessageSchemaLoader {
         jars.resolve("kafka-group-coordinator.jar").toUri().toURL(),
         jars.resolve("kafka-transaction-coordinator.jar").toUri().toURL(),
       };
-      return new ApacheMessageSchemaLoader(new URLClassLoader(path, logging));
+      return new ApacheMessageSchemaLoader(new URLClassLoader(path, slf4jOnlyParent));
     } catch (MalformedURLException e) {
       throw new UncheckedIOException(e);
     }

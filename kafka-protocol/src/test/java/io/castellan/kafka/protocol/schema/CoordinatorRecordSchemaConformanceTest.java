@@ -138,9 +138,9 @@ class CoordinatorRecordSchemaConformanceTest {
               // fields to them.
               version ->
                   isSupported(message, version)
-                      && (apache == ApacheMessageSchemaLoader.NEWEST
+                      && (apache == ApacheMessageSchemaLoader.LATEST
                           || version < versions(message).flexibleSince()),
-              apache == ApacheMessageSchemaLoader.NEWEST);
+              apache == ApacheMessageSchemaLoader.LATEST);
     }
     assertEquals(message.comparedVersions(), comparedVersions);
   }
@@ -156,7 +156,7 @@ class CoordinatorRecordSchemaConformanceTest {
               .filter(version -> isSupported(message, version))
               .map(
                   version ->
-                      ApacheMessageRoundTripTest.roundTrips(
+                      ApacheMessageRoundTripTest.assertRoundTrips(
                           apache, message.name(), (short) version, message.type()))
               .sum();
     }
@@ -169,9 +169,9 @@ class CoordinatorRecordSchemaConformanceTest {
    * message, and Kafka 3.9 defines most of them.
    */
   private static List<ApacheMessageSchemaLoader> releases(Message message) {
-    return ApacheMessageSchemaLoader.OLD.schema(message.name()) == null
-        ? List.of(ApacheMessageSchemaLoader.NEWEST)
-        : List.of(ApacheMessageSchemaLoader.NEWEST, ApacheMessageSchemaLoader.OLD);
+    return ApacheMessageSchemaLoader.KAFKA_39.schema(message.name()) == null
+        ? List.of(ApacheMessageSchemaLoader.LATEST)
+        : List.of(ApacheMessageSchemaLoader.LATEST, ApacheMessageSchemaLoader.KAFKA_39);
   }
 
   private static Map<String, Object> schema(ApacheMessageSchemaLoader apache, Message message) {

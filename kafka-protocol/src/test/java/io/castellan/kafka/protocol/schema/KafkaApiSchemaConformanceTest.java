@@ -25,14 +25,14 @@ class KafkaApiSchemaConformanceTest {
 
   @Test
   void allFieldsMatchLatestApacheKafkaSchemas() {
-    int compared = compare(ApacheMessageSchemaLoader.NEWEST);
+    int compared = compare(ApacheMessageSchemaLoader.LATEST);
 
     assertTrue(compared > 300, compared + " schemas");
   }
 
   @Test
   void allFieldsMatchKafka39Schemas() {
-    int compared = compare(ApacheMessageSchemaLoader.OLD);
+    int compared = compare(ApacheMessageSchemaLoader.KAFKA_39);
 
     assertTrue(compared > 300, compared + " schemas");
   }
@@ -44,15 +44,16 @@ class KafkaApiSchemaConformanceTest {
         for (short version = key.minVersion(); version <= key.maxVersion(); version++) {
           String message = key.displayName() + kind;
           assertTrue(
-              has(ApacheMessageSchemaLoader.NEWEST, message, version)
-                  || has(ApacheMessageSchemaLoader.OLD, message, version),
+              definesVersion(ApacheMessageSchemaLoader.LATEST, message, version)
+                  || definesVersion(ApacheMessageSchemaLoader.KAFKA_39, message, version),
               message + " v" + version);
         }
       }
     }
   }
 
-  private static boolean has(ApacheMessageSchemaLoader apache, String message, int version) {
+  private static boolean definesVersion(
+      ApacheMessageSchemaLoader apache, String message, int version) {
     Map<String, Object> schema = apache.schema(message);
     return schema != null && VersionRange.of(schema.get("validVersions")).has(version);
   }
@@ -64,7 +65,7 @@ class KafkaApiSchemaConformanceTest {
       if (request != null && "true".equals(request.get("latestVersionUnstable"))) {
         // Skip unstable versions: Kafka 3.9 has a preview of version 0 of the share APIs, which
         // changed before release.
-        if (apache == ApacheMessageSchemaLoader.OLD) {
+        if (apache == ApacheMessageSchemaLoader.KAFKA_39) {
           continue;
         }
       }
@@ -85,8 +86,8 @@ class KafkaApiSchemaConformanceTest {
     // Compare the ignorable flag only with the latest release, because it changed for topic names
     // that were replaced by topic ids.
     boolean compareIgnorable =
-        apache == ApacheMessageSchemaLoader.NEWEST
-            || ApacheMessageSchemaLoader.NEWEST.schema(message) == null;
+        apache == ApacheMessageSchemaLoader.LATEST
+            || ApacheMessageSchemaLoader.LATEST.schema(message) == null;
     return compare(
         message,
         schema,
@@ -103,7 +104,7 @@ class KafkaApiSchemaConformanceTest {
       String message,
       Map<String, Object> schema,
       Class<? extends Record> type,
-      IntPredicate has,
+      IntPredicate isSupported,
       boolean compareIgnorable) {
     VersionRange flexible = VersionRange.of(schema.get("flexibleVersions"));
     Map<String, List<Map<String, Object>>> common = new HashMap<>();
@@ -113,7 +114,7 @@ class KafkaApiSchemaConformanceTest {
     VersionRange valid = VersionRange.of(schema.get("validVersions"));
     int compared = 0;
     for (int version = valid.first(); version <= valid.last(); version++) {
-      if (!has.test(version)) {
+      if (!isSupported.test(version)) {
         continue;
       }
       MessageSchema castellan = MessageSchema.of(type, version);

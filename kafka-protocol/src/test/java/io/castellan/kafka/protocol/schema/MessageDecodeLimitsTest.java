@@ -36,7 +36,7 @@ class MessageDecodeLimitsTest {
     return buffer;
   }
 
-  private static Limit exceeded(Codec<?> codec, ByteBuf bytes, MessageDecodeLimits limits) {
+  private static Limit exceededLimit(Codec<?> codec, ByteBuf bytes, MessageDecodeLimits limits) {
     return assertThrows(
             MessageLimitExceededException.class, () -> codec.read(new WireReader(bytes, limits)))
         .limit();
@@ -50,9 +50,10 @@ class MessageDecodeLimitsTest {
     assertEquals(REQUEST, codec.read(reader));
     assertEquals(List.of(8, 10), List.of(reader.entries(), reader.copiedBytes()));
     assertEquals(
-        Limit.ENTRIES, exceeded(codec, encoded(codec), new MessageDecodeLimits(7, 10, true)));
+        Limit.ENTRIES, exceededLimit(codec, encoded(codec), new MessageDecodeLimits(7, 10, true)));
     assertEquals(
-        Limit.COPIED_BYTES, exceeded(codec, encoded(codec), new MessageDecodeLimits(8, 9, true)));
+        Limit.COPIED_BYTES,
+        exceededLimit(codec, encoded(codec), new MessageDecodeLimits(8, 9, true)));
     assertEquals(
         REQUEST, codec.read(new WireReader(encoded(codec), new MessageDecodeLimits(2, 10, false))));
   }
@@ -65,7 +66,7 @@ class MessageDecodeLimitsTest {
     assertEquals(List.of(), codec.read(Unpooled.wrappedBuffer(threeEmptyTags)).topics());
     assertEquals(
         Limit.ENTRIES,
-        exceeded(
+        exceededLimit(
             codec, Unpooled.wrappedBuffer(threeEmptyTags), new MessageDecodeLimits(2, 10, true)));
   }
 

@@ -42,7 +42,7 @@ class ShareRecordSchemaConformanceTest {
   void matchesLatestApacheKafkaSchemaAndRoundTrips(Message message) {
     Map<String, Object> schema =
         Objects.requireNonNull(
-            ApacheMessageSchemaLoader.NEWEST.schema(message.name()), message::name);
+            ApacheMessageSchemaLoader.LATEST.schema(message.name()), message::name);
 
     assertEquals(
         1,
@@ -50,7 +50,7 @@ class ShareRecordSchemaConformanceTest {
             message.name(), schema, message.type(), version -> version == 0, true));
     assertEquals(
         ApacheMessageRoundTripTest.MESSAGES_PER_VERSION,
-        ApacheMessageRoundTripTest.roundTrips(
-            ApacheMessageSchemaLoader.NEWEST, message.name(), (short) 0, message.type()));
+        ApacheMessageRoundTripTest.assertRoundTrips(
+            ApacheMessageSchemaLoader.LATEST, message.name(), (short) 0, message.type()));
   }
 }

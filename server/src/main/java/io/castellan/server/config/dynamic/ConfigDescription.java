@@ -160,9 +160,9 @@ public record ConfigDescription(
     return all;
   }
 
-  private ConfigDescription withName(String other) {
+  private ConfigDescription withName(String newName) {
     return new ConfigDescription(
-        other, type, value, source, sensitive, readOnly, synonyms, documentation);
+        newName, type, value, source, sensitive, readOnly, synonyms, documentation);
   }
 
   private static ConfigDescription describe(
@@ -206,11 +206,11 @@ public record ConfigDescription(
     List<String> group = synonymGroup(name);
     List<Synonym> found = new ArrayList<>();
     for (ConfigSource source : ConfigSource.values()) {
-      for (String member : group) {
-        String text = text(member, source, layers);
-        if (text != null && (!found.isEmpty() || member.equals(name))) {
-          ConfigKey key = layers.file().table().find(Settings.withoutListener(member));
-          found.add(new Synonym(member, key == null ? text : displayValue(key, text), source));
+      for (String synonymName : group) {
+        String text = text(synonymName, source, layers);
+        if (text != null && (!found.isEmpty() || synonymName.equals(name))) {
+          ConfigKey key = layers.file().table().find(Settings.withoutListener(synonymName));
+          found.add(new Synonym(synonymName, key == null ? text : displayValue(key, text), source));
         }
       }
     }

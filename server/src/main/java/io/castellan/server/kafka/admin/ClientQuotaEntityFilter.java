@@ -15,7 +15,7 @@ public final class ClientQuotaEntityFilter {
   public static final String CLIENT = "client-id";
 
   /** The entity type of an IP address. */
-  public static final String ADDRESS = "ip";
+  public static final String IP = "ip";
 
   private static final byte EXACT = 0;
   private static final byte DEFAULT = 1;
@@ -46,7 +46,7 @@ public final class ClientQuotaEntityFilter {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "Unexpected empty filter component entity type");
     }
-    if (!type.equals(USER) && !type.equals(CLIENT) && !type.equals(ADDRESS)) {
+    if (!type.equals(USER) && !type.equals(CLIENT) && !type.equals(IP)) {
       throw new InvalidAdminRequestException(
           ErrorCode.UNSUPPORTED_VERSION, "Custom entity type '" + type + "' not supported");
     }
@@ -63,7 +63,7 @@ public final class ClientQuotaEntityFilter {
 
   /** Rejects a combination of components that no entity can have. */
   public void validate() throws InvalidAdminRequestException {
-    if (components.containsKey(ADDRESS) && components.size() > 1) {
+    if (components.containsKey(IP) && components.size() > 1) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
           "Invalid entity filter component combination, IP filter component should not be used with"
@@ -74,7 +74,7 @@ public final class ClientQuotaEntityFilter {
   public boolean matches(QuotaEntity entity) {
     return matches(USER, entity.user())
         && matches(CLIENT, entity.client())
-        && matches(ADDRESS, entity.address());
+        && matches(IP, entity.address());
   }
 
   private boolean matches(String type, @Nullable String name) {

@@ -24,7 +24,7 @@ public final class ClientQuotaValidator {
       String type = part.getKey();
       if (!type.equals(ClientQuotaEntityFilter.USER)
           && !type.equals(ClientQuotaEntityFilter.CLIENT)
-          && !type.equals(ClientQuotaEntityFilter.ADDRESS)) {
+          && !type.equals(ClientQuotaEntityFilter.IP)) {
         throw invalid("Unhandled client quota entity type: " + type);
       }
       String name = part.getValue();
@@ -32,7 +32,7 @@ public final class ClientQuotaValidator {
         throw invalid("Empty " + type + " not supported");
       }
     }
-    if (parts.containsKey(ClientQuotaEntityFilter.ADDRESS) && parts.size() > 1) {
+    if (parts.containsKey(ClientQuotaEntityFilter.IP) && parts.size() > 1) {
       throw invalid(
           "Invalid quota entity combination, IP entity should not be used with user/client ID"
               + " entity.");
@@ -40,7 +40,7 @@ public final class ClientQuotaValidator {
     return new QuotaEntity(
         name(parts, ClientQuotaEntityFilter.USER),
         name(parts, ClientQuotaEntityFilter.CLIENT),
-        name(parts, ClientQuotaEntityFilter.ADDRESS));
+        name(parts, ClientQuotaEntityFilter.IP));
   }
 
   private static @Nullable String name(Map<String, @Nullable String> parts, String type) {

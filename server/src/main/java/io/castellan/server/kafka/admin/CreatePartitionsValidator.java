@@ -57,8 +57,8 @@ public final class CreatePartitionsValidator {
   public static boolean allHaveLeaders(
       ClusterImage image, String topic, Iterable<Integer> partitions) {
     for (int partition : partitions) {
-      PartitionImage known = image.partition(topic, partition);
-      if (known == null || known.leader() == PartitionImage.NO_LEADER) {
+      PartitionImage partitionImage = image.partition(topic, partition);
+      if (partitionImage == null || partitionImage.leader() == PartitionImage.NO_LEADER) {
         return false;
       }
     }

@@ -28,15 +28,15 @@ public final class QuotaConfigPaths {
    * @param configs the configs by their path under {@code /config}
    */
   public static ClientQuotaSnapshot parseQuotas(Map<String, Map<String, String>> configs) {
-    Map<QuotaEntity, Map<String, String>> found = new HashMap<>();
+    Map<QuotaEntity, Map<String, String>> configsByEntity = new HashMap<>();
     configs.forEach(
         (path, config) -> {
           QuotaEntity entity = parseEntity(path);
           if (entity != null) {
-            found.put(entity, config);
+            configsByEntity.put(entity, config);
           }
         });
-    return ClientQuotaSnapshot.of(found);
+    return ClientQuotaSnapshot.of(configsByEntity);
   }
 
   /** Returns the entity for a path, or null if the path is not that of a quota entity. */

@@ -9,9 +9,9 @@ final class BlockingCalls {
   private BlockingCalls() {}
 
   /** Returns the future's result, or throws the exception that failed it. */
-  static <T> T await(CompletableFuture<T> stage) throws Exception {
+  static <T> T await(CompletableFuture<T> future) throws Exception {
     try {
-      return stage.get();
+      return future.get();
     } catch (ExecutionException | CompletionException e) {
       throw e.getCause() instanceof Exception cause ? cause : e;
     }

@@ -36,7 +36,7 @@ final class BrokerCoordinators implements AutoCloseable {
 
   private final CoordinatorHost host;
   private final ProducerIdManager producerIds;
-  private final TxnPartitionVerifier txnMembership;
+  private final TxnPartitionVerifier txnPartitionVerifier;
   private final TxnMarkerAppender markers;
   private final PerBrokerClientCache<TxnMarkerChannel> markerClients;
   private final PerBrokerClientCache<AddPartitionsToTxnChannel> addPartitionsClients;
@@ -46,7 +46,7 @@ final class BrokerCoordinators implements AutoCloseable {
   private final GroupLagCollector lagCollector;
   private final TransactionCoordinatorService transactions;
   private final ShareGroupWiring shares;
-  private final GroupProtocolCompatibilityCheck protocolGate;
+  private final GroupProtocolCompatibilityCheck groupProtocolCheck;
 
   /** Creates the coordinators; {@code settings} returns the broker's current config. */
   BrokerCoordinators(
@@ -76,15 +76,15 @@ final class BrokerCoordinators implements AutoCloseable {
             lifecycle.zkStores(),
             interBroker);
 
-    InterBrokerClientConfig groupLink =
+    InterBrokerClientConfig groupClientConfig =
         new InterBrokerClientConfig(
             "groups", CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_RESPONSE_BYTES);
-    this.protocolGate =
+    this.groupProtocolCheck =
         new GroupProtocolCompatibilityCheck(
             host.anyLane(),
             metadataCache::brokerId,
             metadataCache::image,
-            interBroker.perBroker(groupLink));
+            interBroker.perBroker(groupClientConfig));
     this.groups =
         new GroupCoordinatorService(
             config,
@@ -92,20 +92,21 @@ final class BrokerCoordinators implements AutoCloseable {
             host,
             shares.store(),
             shareConfigs::memberTimeouts,
-            protocolGate::checkNewGroup);
+            groupProtocolCheck::checkNewGroup);
     this.lagCollector =
         new GroupLagCollector(
             groups, shares.store(), storage.partitions(), metadataCache::image, interBroker);
 
     int writeTimeoutMs = TransactionCoordinatorService.WRITE_TIMEOUT_MS;
-    InterBrokerClientConfig txnLink =
+    InterBrokerClientConfig txnClientConfig =
         new InterBrokerClientConfig(
             "transactions", CONNECT_TIMEOUT_MS, 2 * writeTimeoutMs, MAX_RESPONSE_BYTES);
     this.markers = new TxnMarkerAppender(runtime.clock(), writeTimeoutMs, groups::onMarker);
-    this.markerClients = interBroker.perBroker(txnLink, TxnMarkerChannel::new);
-    this.addPartitionsClients = interBroker.perBroker(txnLink, AddPartitionsToTxnChannel::new);
+    this.markerClients = interBroker.perBroker(txnClientConfig, TxnMarkerChannel::new);
+    this.addPartitionsClients =
+        interBroker.perBroker(txnClientConfig, AddPartitionsToTxnChannel::new);
     this.transactions = new TransactionCoordinatorService(config, host, markers, markerClients);
-    this.txnMembership =
+    this.txnPartitionVerifier =
         new AddPartitionsToTxnManager(
             transactions.shards(),
             metadataCache::image,
@@ -130,8 +131,8 @@ final class BrokerCoordinators implements AutoCloseable {
     return producerIds;
   }
 
-  TxnPartitionVerifier txnMembership() {
-    return txnMembership;
+  TxnPartitionVerifier txnPartitionVerifier() {
+    return txnPartitionVerifier;
   }
 
   TxnMarkerAppender markers() {
@@ -144,18 +145,20 @@ final class BrokerCoordinators implements AutoCloseable {
   }
 
   /** Enables consumer, share and streams groups, unless the cluster is too old for them. */
-  void enableGroupProtocols(KafkaApiHandlerRegistry table, String protocol, boolean hasTopicIds) {
+  void enableGroupProtocols(
+      KafkaApiHandlerRegistry registry, String protocol, boolean hasTopicIds) {
     if (!hasTopicIds) {
-      protocolGate.disable(table, "topics have no IDs, as in clusters older than Kafka 2.8");
+      groupProtocolCheck.disable(
+          registry, "topics have no IDs, as in clusters older than Kafka 2.8");
     } else if (!InterBrokerVersion.of(protocol)
         .isAtLeast(GroupProtocolCompatibilityCheck.MIN_INTER_BROKER_VERSION)) {
-      protocolGate.disable(
-          table,
+      groupProtocolCheck.disable(
+          registry,
           "inter.broker.protocol.version is "
               + protocol
               + "; set it to 3.4 or later, or remove it");
     } else {
-      protocolGate.start();
+      groupProtocolCheck.start();
     }
   }
 
@@ -165,7 +168,7 @@ final class BrokerCoordinators implements AutoCloseable {
   }
 
   /** Returns the coordinator metrics that are exposed over JMX. */
-  CoordinatorMBeans view() {
+  CoordinatorMBeans mbeans() {
     return new CoordinatorMBeans(
         lagCollector,
         groups.counts(),
@@ -196,7 +199,7 @@ final class BrokerCoordinators implements AutoCloseable {
             before.topic(ConsumerOffsetsTopic.NAME), after.topic(ConsumerOffsetsTopic.NAME))
         || !Objects.equals(
             before.topic(ShareGroupStateTopic.NAME), after.topic(ShareGroupStateTopic.NAME))) {
-      protocolGate.onImage();
+      groupProtocolCheck.onImage();
     }
   }
 
@@ -222,7 +225,7 @@ final class BrokerCoordinators implements AutoCloseable {
   public void close() {
     shares.close();
     lagCollector.close();
-    protocolGate.close();
+    groupProtocolCheck.close();
     markerClients.close();
     addPartitionsClients.close();
     host.close();

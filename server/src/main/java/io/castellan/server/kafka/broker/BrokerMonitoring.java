@@ -79,13 +79,13 @@ final class BrokerMonitoring {
               new StoragePrometheusMetrics(
                   storage.partitions(),
                   storage.directories(),
-                  lifecycle.replicationCounts(),
+                  lifecycle.replicationStats(),
                   storage.cleaner()),
               new ControllerAndZkPrometheusMetrics(
                   cluster::isController,
                   cluster::offlinePartitionCount,
                   cluster::offlineReplicaCount,
-                  lifecycle.sessionCounts()),
+                  lifecycle.sessionStats()),
               network.quotas(),
               lateTransactions::partitionCount,
               coordinators::unreadableRecordCount,
@@ -106,12 +106,12 @@ final class BrokerMonitoring {
             storage.partitions(),
             storage.directories(),
             cluster,
-            lifecycle.replicationCounts(),
-            coordinators.view(),
+            lifecycle.replicationStats(),
+            coordinators.mbeans(),
             network.quotas(),
             lateTransactions::partitionCount,
             runtime.clock().wallClockMs(),
-            lifecycle.sessionCounts(),
+            lifecycle.sessionStats(),
             network.transport()::threadIds);
     runtime.addMaintenanceTask(beans.createManager(runtime.maintenanceLane())).start();
   }

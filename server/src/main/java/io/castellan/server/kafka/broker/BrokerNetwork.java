@@ -54,7 +54,8 @@ final class BrokerNetwork implements AutoCloseable {
     this.eventLoops = eventLoops;
     this.codecs = codecs;
     this.listenerSecurity = security.listenerSecurity();
-    this.transport = eventLoops.withSecurity(listenerSecurity.linkSecurity(interBrokerListener));
+    this.transport =
+        eventLoops.withSecurity(listenerSecurity.interBrokerSecurity(interBrokerListener));
     this.quotas = ClientQuotaLoader.create(config.clients(), clock);
     this.connectionQuotas = new DynamicConnectionQuotas(config);
     ListenerContext context = listenerContext(config.sockets(), security.authorizer());
@@ -118,7 +119,7 @@ final class BrokerNetwork implements AutoCloseable {
         listener ->
             listener.equals(interBrokerListener)
                 ? transport
-                : eventLoops.withSecurity(listenerSecurity.linkSecurity(listener)),
+                : eventLoops.withSecurity(listenerSecurity.interBrokerSecurity(listener)),
         codecs);
   }
 

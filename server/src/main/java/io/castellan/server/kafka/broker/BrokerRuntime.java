@@ -48,8 +48,8 @@ final class BrokerRuntime implements AutoCloseable {
   }
 
   /** Registers the log manager to close with the broker, once its lanes have started. */
-  void addLogManager(LogManager started) {
-    logManager = add(started);
+  void addLogManager(LogManager startedLogManager) {
+    logManager = add(startedLogManager);
   }
 
   /**

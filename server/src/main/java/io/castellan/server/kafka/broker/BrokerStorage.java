@@ -41,7 +41,7 @@ record BrokerStorage(
   private static final int DISK_WORK_DELAY_MS = 2_000;
 
   HostedPartitionRegistry partitions() {
-    return replicaManager.table();
+    return replicaManager.registry();
   }
 
   LogDirectories directories() {
@@ -63,16 +63,16 @@ record BrokerStorage(
             runtime.createLanes("storage", Math.max(2, Math.min(MAX_STORAGE_LANES, cores / 2))),
             runtime.maintenanceLane(),
             new BackgroundIoExecutor(runtime.maintenanceLane(), DISK_WORK_DELAY_MS));
-    HostedPartitionRegistry table = new HostedPartitionRegistry();
+    HostedPartitionRegistry partitions = new HostedPartitionRegistry();
     Lane moverLane = runtime.createLane("log-mover");
     ReplicaAlterLogDirsManager mover =
         new ReplicaAlterLogDirsManager(
-            logManager, table, moverLane, replication::moveBytesPerSecond);
+            logManager, partitions, moverLane, replication::moveBytesPerSecond);
     ReplicaManager replicaManager =
         ReplicaManager.open(
             replicaSettings(config, settings, lifecycle.metadataCache().brokerId()),
             logManager,
-            table,
+            partitions,
             replication.replicationContext(),
             mover,
             lifecycle.zkStores()::reportLogDirEvent);
@@ -92,7 +92,7 @@ record BrokerStorage(
     maintenance.start();
     LogCleaner cleaner = null;
     if (config.cleaner().enabled() && config.cleaner().threads() != 0) {
-      cleaner = startCleaner(logManager, table, maintenance, settings, runtime);
+      cleaner = startCleaner(logManager, partitions, maintenance, settings, runtime);
     } else {
       log.warn(
           "The log cleaner is disabled, so compacted topics will grow without limit. Check"
@@ -114,7 +114,7 @@ record BrokerStorage(
 
   private static LogCleaner startCleaner(
       LogManager logManager,
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry partitions,
       LogMaintenanceScheduler maintenance,
       DynamicBrokerConfig settings,
       BrokerRuntime runtime) {
@@ -122,7 +122,7 @@ record BrokerStorage(
         runtime.add(
             new LogCleaner(
                 logManager,
-                table,
+                partitions,
                 runtime.maintenanceLane(),
                 threads -> runtime.createLanes("log-cleaner", threads),
                 maintenance::onCleaned));

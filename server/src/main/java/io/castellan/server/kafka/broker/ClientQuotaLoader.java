@@ -54,10 +54,10 @@ final class ClientQuotaLoader {
         && before.entityConfigs() == after.entityConfigs()) {
       return;
     }
-    ClientQuotaSnapshot rules = rules(after);
-    quotas.update(rules);
+    ClientQuotaSnapshot snapshot = quotaSnapshot(after);
+    quotas.update(snapshot);
     if (!ipQuotaConfigs(before).equals(ipQuotaConfigs(after))) {
-      hostResolver.setHosts(rules.hosts());
+      hostResolver.setHosts(snapshot.hosts());
     }
   }
 
@@ -68,7 +68,7 @@ final class ClientQuotaLoader {
   }
 
   /** Returns all client quotas in the cluster image. */
-  static ClientQuotaSnapshot rules(ClusterImage image) {
+  static ClientQuotaSnapshot quotaSnapshot(ClusterImage image) {
     Map<String, Map<String, String>> configs = new HashMap<>(image.entityConfigs());
     image
         .userConfigs()

@@ -35,7 +35,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   private static final int ITERATIONS = 4096;
 
   private final DelegationTokenSettings settings;
-  private final @Nullable DelegationTokenHmacs secrets;
+  private final @Nullable DelegationTokenHmacs hmacs;
   private final Clock clock;
   private final SecureRandom random = new SecureRandom();
   private final Map<CredentialKey, ScramCredential> credentials = new ConcurrentHashMap<>();
@@ -46,13 +46,13 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   DelegationTokenManager(DelegationTokenSettings settings, Clock clock) {
     this.settings = settings;
     String key = settings.secretKey();
-    this.secrets = key == null ? null : new DelegationTokenHmacs(key);
+    this.hmacs = key == null ? null : new DelegationTokenHmacs(key);
     this.clock = clock;
   }
 
   /** Returns the operations that the delegation token requests share. */
   DelegationTokenService operations(MetadataCache metadataCache, ZkStores zkStores) {
-    return new DelegationTokenService(settings, secrets, metadataCache, zkStores, clock);
+    return new DelegationTokenService(settings, hmacs, metadataCache, zkStores, clock);
   }
 
   /**
@@ -64,7 +64,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
    */
   CompletableFuture<Void> start(
       MetadataCache metadataCache, ZkDelegationTokenStore tokenStore, Lane lane) {
-    if (secrets == null) {
+    if (hmacs == null) {
       return CompletableFuture.completedFuture(null);
     }
     store = tokenStore;
@@ -93,7 +93,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
         }
       }
     }
-    credentials.keySet().removeIf(login -> !tokenStore.tokens().containsKey(login.tokenId));
+    credentials.keySet().removeIf(key -> !tokenStore.tokens().containsKey(key.tokenId));
     lane.schedule(
         settings.expiryCheckIntervalMs(), () -> expireTokens(metadataCache, tokenStore, lane));
   }
@@ -103,15 +103,15 @@ final class DelegationTokenManager implements DelegationTokenLookup {
     ZkDelegationTokenStore currentStore = store;
     DelegationToken token = currentStore == null ? null : currentStore.tokens().get(tokenId);
     long nowMs = clock.wallClockMs();
-    if (secrets == null || token == null || token.isExpired(nowMs)) {
+    if (hmacs == null || token == null || token.isExpired(nowMs)) {
       return null;
     }
-    String password = secrets.password(token);
+    String password = hmacs.password(token);
     return new TokenCredential(
         token.owner().name(),
         // Cached, because deriving the credential takes milliseconds.
         credentials.computeIfAbsent(
-            new CredentialKey(tokenId, hash), login -> credential(hash, password)),
+            new CredentialKey(tokenId, hash), key -> credential(hash, password)),
         token.expiryMs() - nowMs);
   }
 

@@ -83,10 +83,10 @@ final class DynamicBrokerConfig {
   private void applyInitial(Map<String, String> clusterDefaults, Map<String, String> perBroker) {
     checkExternalValues(clusterDefaults, perBroker);
     try {
-      Settings read = effectiveConfig(clusterDefaults, perBroker, problem -> {});
+      Settings initial = effectiveConfig(clusterDefaults, perBroker, problem -> {});
       // Validate the log config here, because the log layer reads it next and cannot reject it.
-      LogSettings.of(read);
-      effective = read;
+      LogSettings.of(initial);
+      effective = initial;
     } catch (ConfigException e) {
       log.debug(
           "Using server.properties until the first cluster image arrives, because the dynamic"

@@ -84,7 +84,7 @@ final class GroupCoordinatorService {
       Supplier<Settings> brokerConfig,
       CoordinatorHost host,
       ShareStatePersister shareStates,
-      MemberHeartbeatConfig.Lookup shareTimes,
+      MemberHeartbeatConfig.Lookup shareHeartbeatConfigs,
       Supplier<ErrorCode> newGroupCheck) {
     Supplier<ClusterImage> cluster = host.metadataCache()::image;
     OffsetsSettings offsets = config.offsets();
@@ -100,23 +100,25 @@ final class GroupCoordinatorService {
 
     ClassicGroupFactory classicGroups =
         new ClassicGroupFactory(settings, () -> UUID.randomUUID().toString());
-    Map<GroupKind, ModernGroup.Factory> kinds = new EnumMap<>(GroupKind.class);
+    Map<GroupKind, ModernGroup.Factory> groupFactories = new EnumMap<>(GroupKind.class);
     GroupConfigCache<ConsumerGroupTimeouts> groupConfigs =
         new GroupConfigCache<>(
             brokerConfig, cluster, group -> ConsumerGroupTimeouts.read(group, brokerConfig.get()));
     ConsumerGroupContext context =
         new ConsumerGroupContext(
-            rules(config.consumerGroups(), groupConfigs),
+            consumerGroupOptions(config.consumerGroups(), groupConfigs),
             groupId -> groupConfigs.get(groupId).members,
             cluster,
             new RegexSubscriptionResolver(
-                BlockingTaskThreadPools.cpu(), cluster, this::onTopicsFound, System::nanoTime),
+                BlockingTaskThreadPools.cpu(), cluster, this::onRegexesResolved, System::nanoTime),
             classicGroups);
-    kinds.put(GroupKind.CONSUMER, (groupId, seat) -> new ConsumerGroup(groupId, context, seat));
-    ShareGroupContext shareRules =
+    groupFactories.put(
+        GroupKind.CONSUMER,
+        (groupId, shardHandle) -> new ConsumerGroup(groupId, context, shardHandle));
+    ShareGroupContext shareContext =
         new ShareGroupContext(
             config.shareGroups().maxSize(),
-            shareTimes,
+            shareHeartbeatConfigs,
             cluster,
             new SharePartitionStateInitializer(
                 shareStates,
@@ -131,11 +133,13 @@ final class GroupCoordinatorService {
                     runOnShareGroup(
                         groupId,
                         (group, nowMs, out) -> group.onStateDeleted(partitions, nowMs, out))));
-    kinds.put(GroupKind.SHARE, (groupId, seat) -> new ShareGroup(groupId, shareRules, seat));
+    groupFactories.put(
+        GroupKind.SHARE,
+        (groupId, shardHandle) -> new ShareGroup(groupId, shareContext, shardHandle));
     StreamsGroupWiring streamsGroups =
         new StreamsGroupWiring(config.streamsGroups(), brokerConfig, cluster);
-    kinds.put(GroupKind.STREAMS, streamsGroups.factory());
-    JoinGroupMetadataMemoryLimiter metadata =
+    groupFactories.put(GroupKind.STREAMS, streamsGroups.factory());
+    JoinGroupMetadataMemoryLimiter metadataLimiter =
         new JoinGroupMetadataMemoryLimiter(
             KafkaRequestResourceLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
     this.runtime =
@@ -145,10 +149,10 @@ final class GroupCoordinatorService {
                 new GroupCoordinatorShard(
                     classicGroups,
                     offsets.retentionCheckMs(),
-                    kinds,
+                    groupFactories,
                     counts,
                     newGroupCheck,
-                    metadata),
+                    metadataLimiter),
             new PartitionBackedCoordinatorLog(
                 ConsumerOffsetsTopic.NAME,
                 host.partitions(),
@@ -162,7 +166,7 @@ final class GroupCoordinatorService {
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(ConsumerOffsetsTopic.NAME));
   }
 
-  private static ConsumerGroupOptions rules(
+  private static ConsumerGroupOptions consumerGroupOptions(
       ConsumerGroupSettings config, GroupConfigCache<ConsumerGroupTimeouts> groupConfigs) {
     return new ConsumerGroupOptions(
         config.maxSize(),
@@ -190,7 +194,7 @@ final class GroupCoordinatorService {
                 out));
   }
 
-  private void onTopicsFound(String groupId, Map<String, List<String>> topics) {
+  private void onRegexesResolved(String groupId, Map<String, List<String>> topics) {
     shards.resume(
         groupId,
         (shard, nowMs, out) ->
@@ -243,7 +247,7 @@ final class GroupCoordinatorService {
             shard.onPartitionsDeleted(deletedPartitions, out);
             shard.onTopicsDeleted(deletedTopicIds, nowMs, out);
           },
-          seen -> {});
+          error -> {});
     }
   }
 
@@ -278,8 +282,9 @@ final class GroupCoordinatorService {
                   .forEach(
                       (topic, partitions) ->
                           partitions.forEach(
-                              number ->
-                                  shareKeys.add(new SharePartitionKey(group.id(), topic, number))));
+                              partitionIndex ->
+                                  shareKeys.add(
+                                      new SharePartitionKey(group.id(), topic, partitionIndex))));
             }
             shard
                 .offsets(group.id())

@@ -43,11 +43,11 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private static final int MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 
   private final GroupCoordinatorService groups;
-  private final ShareStatePersister states;
+  private final ShareStatePersister sharePersister;
   private final Supplier<ClusterImage> cluster;
   private final EventLoop timer;
-  private final PerBrokerClientCache<InterBrokerClient> links;
-  private final PartitionHighWatermarkLookup ends;
+  private final PerBrokerClientCache<InterBrokerClient> clients;
+  private final PartitionHighWatermarkLookup endOffsets;
 
   /** Runs the steps that iterate over all committed offsets. */
   private final Executor worker = BlockingTaskThreadPools.cpu();
@@ -55,23 +55,23 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   /**
    * Creates a collector.
    *
-   * @param states provides the progress of share groups
+   * @param sharePersister provides the progress of share groups
    */
   GroupLagCollector(
       GroupCoordinatorService groups,
-      ShareStatePersister states,
+      ShareStatePersister sharePersister,
       HostedPartitionRegistry partitions,
       Supplier<ClusterImage> cluster,
       InterBrokerTransport interBroker) {
     this.groups = groups;
-    this.states = states;
+    this.sharePersister = sharePersister;
     this.cluster = cluster;
     this.timer = interBroker.eventLoops().next();
-    this.links =
+    this.clients =
         interBroker.perBroker(
             new InterBrokerClientConfig("group-lag", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES),
-            (link, loop) -> link);
-    this.ends = new PartitionHighWatermarkLookup(partitions, cluster, links);
+            (client, loop) -> client);
+    this.endOffsets = new PartitionHighWatermarkLookup(partitions, cluster, clients);
   }
 
   @Override
@@ -82,9 +82,9 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
                 () ->
                     fetchShareOffsets(
                         shareKeys,
-                        callback ->
+                        shareOffsets ->
                             worker.execute(
-                                () -> fetchEndOffsets(byState, offsets, callback, report)))));
+                                () -> fetchEndOffsets(byState, offsets, shareOffsets, report)))));
   }
 
   /**
@@ -109,7 +109,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
     ClusterImage image = cluster.get();
     for (SharePartitionKey key : shareKeys) {
       TopicImage topic = image.topic(key.topicId());
-      states.summary(
+      sharePersister.summary(
           key,
           (error, summary) -> {
             if (topic != null && error == ErrorCode.NONE && summary.startOffset() >= 0) {
@@ -131,11 +131,11 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private void fetchEndOffsets(
       Map<String, Integer> byState,
       List<GroupLag> committed,
-      List<GroupLag> shareKeys,
+      List<GroupLag> shareOffsets,
       Consumer<GroupMetricsSnapshot> report) {
     List<GroupLag> offsets = new ArrayList<>(committed);
-    offsets.addAll(shareKeys);
-    ends.find(
+    offsets.addAll(shareOffsets);
+    endOffsets.find(
         offsets.stream().map(GroupLag::partition).collect(Collectors.toSet()),
         results ->
             worker.execute(
@@ -146,7 +146,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   }
 
   private static List<GroupLag> withEndOffsets(
-      List<GroupLag> offsets, Map<TopicPartition, Long> ends) {
+      List<GroupLag> offsets, Map<TopicPartition, Long> endOffsets) {
     return offsets.stream()
         .map(
             lag ->
@@ -154,17 +154,17 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
                     lag.group(),
                     lag.partition(),
                     lag.committedOffset(),
-                    ends.getOrDefault(lag.partition(), -1L)))
+                    endOffsets.getOrDefault(lag.partition(), -1L)))
         .toList();
   }
 
   /** Closes the connections to brokers that are no longer live. */
   void retain(Set<Integer> liveBrokers) {
-    links.retain(liveBrokers);
+    clients.retain(liveBrokers);
   }
 
   @Override
   public void close() {
-    links.close();
+    clients.close();
   }
 }

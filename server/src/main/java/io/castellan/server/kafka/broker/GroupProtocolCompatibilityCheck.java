@@ -65,7 +65,7 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
   private final Lane lane;
   private final IntSupplier localBrokerId;
   private final Supplier<ClusterImage> cluster;
-  private final PerBrokerClientCache<InterBrokerClient> links;
+  private final PerBrokerClientCache<InterBrokerClient> clients;
 
   /** The broker epoch in which each other live broker was probed, by broker ID. */
   private final Map<Integer, Long> probedEpochs = new HashMap<>();
@@ -95,26 +95,26 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
    *
    * @param localBrokerId supplies this broker's ID
    * @param cluster supplies the current cluster image
-   * @param links connections to the other brokers; closed with this object
+   * @param clients connections to the other brokers; closed with this object
    */
   GroupProtocolCompatibilityCheck(
       Lane lane,
       IntSupplier localBrokerId,
       Supplier<ClusterImage> cluster,
-      PerBrokerClientCache<InterBrokerClient> links) {
+      PerBrokerClientCache<InterBrokerClient> clients) {
     this.lane = lane;
     this.localBrokerId = localBrokerId;
     this.cluster = cluster;
-    this.links = links;
+    this.clients = clients;
   }
 
   /**
    * Disables the consumer, share and streams protocols until the next restart. Called on the
    * startup thread.
    */
-  void disable(KafkaApiHandlerRegistry table, String reason) {
+  void disable(KafkaApiHandlerRegistry registry, String reason) {
     log.info("The consumer, share and streams group protocols are disabled: {}", reason);
-    HEARTBEAT_APIS.forEach(api -> table.capAdvertisedVersion(api, -1));
+    HEARTBEAT_APIS.forEach(api -> registry.capAdvertisedVersion(api, -1));
   }
 
   /** Starts probing the other brokers. Callable from any thread. */
@@ -172,7 +172,7 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
     ClusterImage image = cluster.get();
     probedEpochs.keySet().retainAll(image.brokers().keySet());
     withoutShareSupport.retainAll(image.brokers().keySet());
-    links.retain(image.brokers().keySet());
+    clients.retain(image.brokers().keySet());
     for (BrokerImage broker : image.brokers().values()) {
       Long probedEpoch = probedEpochs.get(broker.id());
       if (broker.id() != localBrokerId.getAsInt()
@@ -192,13 +192,13 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
     if (!isCurrentEpoch(broker)) {
       return;
     }
-    InterBrokerClient link = links.forBroker(broker);
-    if (link == null) {
+    InterBrokerClient client = clients.forBroker(broker);
+    if (client == null) {
       retryProbe(broker);
       return;
     }
     BrokerApiVersions.fetch(
-        link,
+        client,
         versions -> lane.execute(() -> onApiVersions(broker, versions)),
         reason -> lane.execute(() -> retryProbe(broker)));
   }
@@ -273,6 +273,6 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
 
   @Override
   public void close() {
-    links.close();
+    clients.close();
   }
 }

@@ -38,7 +38,7 @@ final class InterBrokerTransport {
 
   /** Returns a pool with one connection per broker. */
   PerBrokerClientCache<InterBrokerClient> perBroker(InterBrokerClientConfig settings) {
-    return perBroker(settings, (link, loop) -> link);
+    return perBroker(settings, (client, loop) -> client);
   }
 
   /** Returns a new connection, or null if the broker is unknown or lacks the listener. */

@@ -209,7 +209,7 @@ public final class KafkaApis {
   /** The last Produce version that identifies topics by name, not by id (KIP-516). */
   private static final int LAST_PRODUCE_BY_NAME = 12;
 
-  private final KafkaApiHandlerRegistry table;
+  private final KafkaApiHandlerRegistry registry;
   private final BrokerConfig config;
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
@@ -218,8 +218,9 @@ public final class KafkaApis {
   private final ClusterMetadataLookup cluster;
 
   /** Creates the object that registers the handlers. The broker's ID must already be known. */
-  public KafkaApis(KafkaApiHandlerRegistry table, BrokerConfig config, BrokerLifecycle lifecycle) {
-    this.table = table;
+  public KafkaApis(
+      KafkaApiHandlerRegistry registry, BrokerConfig config, BrokerLifecycle lifecycle) {
+    this.registry = registry;
     this.config = config;
     this.metadataCache = lifecycle.metadataCache();
     this.zkStores = lifecycle.zkStores();
@@ -234,21 +235,22 @@ public final class KafkaApis {
   public void serveMetadata() {
     AutoTopicCreationManager autoCreation =
         new AutoTopicCreationManager(metadataCache, zkStores, config);
-    table.register(
+    registry.register(
         ApiVersions.Request.class,
         new ApiVersionsHandler(
-            table,
+            registry,
             metadataCache.brokerId(),
             image.get().clusterId(),
             () -> image.get().features()));
-    table.register(
+    registry.register(
         Metadata.Request.class,
         new MetadataHandler(image, autoCreation, config.topicCreation().autoCreate()));
-    table.register(DescribeCluster.Request.class, new DescribeClusterHandler(image));
-    table.register(
+    registry.register(DescribeCluster.Request.class, new DescribeClusterHandler(image));
+    registry.register(
         DescribeTopicPartitions.Request.class,
         new DescribeTopicPartitionsHandler(image, config.clients().describedPartitions()));
-    table.register(FindCoordinator.Request.class, new FindCoordinatorHandler(image, autoCreation));
+    registry.register(
+        FindCoordinator.Request.class, new FindCoordinatorHandler(image, autoCreation));
   }
 
   /**
@@ -259,14 +261,14 @@ public final class KafkaApis {
    */
   void serveProduce(
       HostedPartitionRegistry partitions, ProduceAppender appends, BrokerTopicStats topicStats) {
-    table.register(
+    registry.register(
         Produce.Request.class,
         new ProduceHandler(partitions, cluster, appends, topicStats, this::disableProduceByTopicId),
         zkStores.assignsTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
   }
 
   private void disableProduceByTopicId() {
-    if (table.capAdvertisedVersion(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
+    if (registry.capAdvertisedVersion(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
       log.warn(
           "Limiting the Produce API to version {}, which uses topic names, because a producer sent"
               + " no topic ID (brokers older than Kafka 2.8 provide none). No action is needed",
@@ -287,56 +289,57 @@ public final class KafkaApis {
     FetchSessionCache sessions =
         new FetchSessionCache(
             config.fetch().sessionSlots(), clock, config.replication().lagTimeMs());
-    table.register(
+    registry.register(
         Fetch.Request.class,
         new FetchHandler(
             partitions, cluster, sessions, reads, config.fetch(), topicStats, leaderThrottle));
-    table.register(
+    registry.register(
         ListOffsets.Request.class, new ListOffsetsHandler(partitions, cluster, reads, clock));
-    table.register(
+    registry.register(
         OffsetForLeaderEpoch.Request.class, new OffsetForLeaderEpochHandler(partitions, cluster));
-    table.register(DeleteRecords.Request.class, new DeleteRecordsHandler(partitions, cluster));
-    table.register(
+    registry.register(DeleteRecords.Request.class, new DeleteRecordsHandler(partitions, cluster));
+    registry.register(
         DescribeProducers.Request.class, new DescribeProducersHandler(partitions, cluster));
-    table.register(
+    registry.register(
         DescribeLogDirs.Request.class,
         new DescribeLogDirsHandler(partitions, storage.directories(), storage.mover(), reads));
-    table.register(
+    registry.register(
         AlterReplicaLogDirs.Request.class,
         new AlterReplicaLogDirsHandler(storage.mover(), cluster));
   }
 
   /** Serves the APIs of classic, consumer (KIP-848) and streams (KIP-1071) groups. */
   void serveGroups(CoordinatorRouter<GroupCoordinatorShard> groups, Clock clock) {
-    table.register(JoinGroup.Request.class, new JoinGroupHandler(groups));
-    table.register(SyncGroup.Request.class, new SyncGroupHandler(groups));
-    table.register(Heartbeat.Request.class, new HeartbeatHandler(groups));
-    table.register(LeaveGroup.Request.class, new LeaveGroupHandler(groups));
-    table.register(ListGroups.Request.class, new ListGroupsHandler(groups));
-    table.register(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
-    table.register(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
+    registry.register(JoinGroup.Request.class, new JoinGroupHandler(groups));
+    registry.register(SyncGroup.Request.class, new SyncGroupHandler(groups));
+    registry.register(Heartbeat.Request.class, new HeartbeatHandler(groups));
+    registry.register(LeaveGroup.Request.class, new LeaveGroupHandler(groups));
+    registry.register(ListGroups.Request.class, new ListGroupsHandler(groups));
+    registry.register(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
+    registry.register(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
     LegacyZkOffsetStorage zkOffsets = zkStores.offsets();
-    table.register(
+    registry.register(
         OffsetCommit.Request.class,
         new OffsetCommitHandler(
             groups, image, clock, zkOffsets, config.offsets().metadataMaxBytes()));
-    table.register(OffsetFetch.Request.class, new OffsetFetchHandler(groups, image, zkOffsets));
-    table.register(OffsetDelete.Request.class, new OffsetDeleteHandler(groups, image));
+    registry.register(OffsetFetch.Request.class, new OffsetFetchHandler(groups, image, zkOffsets));
+    registry.register(OffsetDelete.Request.class, new OffsetDeleteHandler(groups, image));
     if (config.consumerGroups().served()) {
-      table.register(
+      registry.register(
           ConsumerGroupHeartbeat.Request.class,
           new ConsumerGroupHeartbeatHandler(groups, () -> UUID.randomUUID().toString()));
-      table.register(
+      registry.register(
           ConsumerGroupDescribe.Request.class, new ConsumerGroupDescribeHandler(groups, image));
     }
     if (config.streamsGroups().served()) {
       StreamsInternalTopicCreator internalTopics =
           new StreamsInternalTopicCreator(metadataCache, zkStores, config, clock);
-      table.register(
+      registry.register(
           StreamsGroupHeartbeat.Request.class,
           new StreamsGroupHeartbeatHandler(groups, internalTopics));
-      table.register(StreamsGroupDescribe.Request.class, new StreamsGroupDescribeHandler(groups));
-      table.register(
+      registry.register(
+          StreamsGroupDescribe.Request.class, new StreamsGroupDescribeHandler(groups));
+      registry.register(
           StreamsGroupTopologyDescriptionUpdate.Request.class,
           new StreamsGroupTopologyDescriptionUpdateHandler());
     }
@@ -354,7 +357,7 @@ public final class KafkaApis {
     if (config.shareGroups().served()) {
       CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
       ShareSessionCache sessions = new ShareSessionCache(config.shareGroups().maxSessions());
-      table.register(
+      registry.register(
           ShareFetch.Request.class,
           new ShareFetchHandler(
               partitions,
@@ -363,29 +366,30 @@ public final class KafkaApis {
               sessions,
               config.fetch().maxBytes(),
               topicStats));
-      table.register(
+      registry.register(
           ShareAcknowledge.Request.class,
           new ShareAcknowledgeHandler(partitions, cluster, shares.sharePartitions(), sessions));
-      table.register(ShareGroupHeartbeat.Request.class, new ShareGroupHeartbeatHandler(groups));
-      table.register(
+      registry.register(ShareGroupHeartbeat.Request.class, new ShareGroupHeartbeatHandler(groups));
+      registry.register(
           ShareGroupDescribe.Request.class, new ShareGroupDescribeHandler(groups, image));
-      table.register(
+      registry.register(
           DescribeShareGroupOffsets.Request.class,
           new DescribeShareGroupOffsetsHandler(groups, image, shares.store(), shares.logEnds()));
-      table.register(
+      registry.register(
           AlterShareGroupOffsets.Request.class,
           new AlterShareGroupOffsetsHandler(groups, image, shares.store()));
-      table.register(
+      registry.register(
           DeleteShareGroupOffsets.Request.class,
           new DeleteShareGroupOffsetsHandler(groups, image, shares.store()));
     }
     CoordinatorRouter<ShareCoordinatorShard> shards = shares.shards();
-    table.register(
+    registry.register(
         InitializeShareGroupState.Request.class, new InitializeShareGroupStateHandler(shards));
-    table.register(ReadShareGroupState.Request.class, new ReadShareGroupStateHandler(shards));
-    table.register(WriteShareGroupState.Request.class, new WriteShareGroupStateHandler(shards));
-    table.register(DeleteShareGroupState.Request.class, new DeleteShareGroupStateHandler(shards));
-    table.register(
+    registry.register(ReadShareGroupState.Request.class, new ReadShareGroupStateHandler(shards));
+    registry.register(WriteShareGroupState.Request.class, new WriteShareGroupStateHandler(shards));
+    registry.register(
+        DeleteShareGroupState.Request.class, new DeleteShareGroupStateHandler(shards));
+    registry.register(
         ReadShareGroupStateSummary.Request.class, new ReadShareGroupStateSummaryHandler(shards));
   }
 
@@ -401,27 +405,28 @@ public final class KafkaApis {
       Clock clock) {
     CoordinatorRouter<TransactionCoordinatorShard> shards = coordinators.transactions().shards();
     ProducerIdManager producerIds = coordinators.producerIds();
-    table.register(
+    registry.register(
         InitProducerId.Request.class,
         new InitProducerIdHandler(producerIds, shards, config.transactions().maxTimeoutMs()));
-    table.register(AddPartitionsToTxn.Request.class, new AddPartitionsToTxnHandler(shards, image));
-    table.register(
+    registry.register(
+        AddPartitionsToTxn.Request.class, new AddPartitionsToTxnHandler(shards, image));
+    registry.register(
         AddOffsetsToTxn.Request.class,
         new AddOffsetsToTxnHandler(shards, () -> offsetsPartitionCount(coordinators)));
-    table.register(
+    registry.register(
         TxnOffsetCommit.Request.class,
         new TxnOffsetCommitHandler(
             coordinators.groups().shards(),
             image,
             clock,
-            coordinators.txnMembership(),
+            coordinators.txnPartitionVerifier(),
             verifiesPartitions));
-    table.register(EndTxn.Request.class, new EndTxnHandler(producerIds, shards));
-    table.register(
+    registry.register(EndTxn.Request.class, new EndTxnHandler(producerIds, shards));
+    registry.register(
         WriteTxnMarkers.Request.class,
         new WriteTxnMarkersHandler(partitions, cluster, coordinators.markers()));
-    table.register(ListTransactions.Request.class, new ListTransactionsHandler(shards));
-    table.register(DescribeTransactions.Request.class, new DescribeTransactionsHandler(shards));
+    registry.register(ListTransactions.Request.class, new ListTransactionsHandler(shards));
+    registry.register(DescribeTransactions.Request.class, new DescribeTransactionsHandler(shards));
   }
 
   private int offsetsPartitionCount(BrokerCoordinators coordinators) {
@@ -431,85 +436,85 @@ public final class KafkaApis {
 
   /** Serves the APIs that manage topics, partitions, configs and features. */
   public void serveAdmin(ListenerConfigValidator listenerValidator) {
-    table.register(
+    registry.register(
         CreateTopics.Request.class, new CreateTopicsHandler(metadataCache, zkStores, config));
-    table.register(
+    registry.register(
         DeleteTopics.Request.class,
         new DeleteTopicsHandler(metadataCache, zkStores, config.topicCreation().deletable()));
-    table.register(
+    registry.register(
         CreatePartitions.Request.class, new CreatePartitionsHandler(metadataCache, zkStores));
-    table.register(ElectLeaders.Request.class, new ElectLeadersHandler(controllerClient));
-    table.register(
+    registry.register(ElectLeaders.Request.class, new ElectLeadersHandler(controllerClient));
+    registry.register(
         AlterPartitionReassignments.Request.class,
         new AlterPartitionReassignmentsHandler(controllerClient));
-    table.register(
+    registry.register(
         ListPartitionReassignments.Request.class,
         new ListPartitionReassignmentsHandler(controllerClient));
-    table.register(
+    registry.register(
         DescribeConfigs.Request.class, new DescribeConfigsHandler(metadataCache, config));
-    table.register(
+    registry.register(
         AlterConfigs.Request.class,
         new AlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
-    table.register(
+    registry.register(
         IncrementalAlterConfigs.Request.class,
         new IncrementalAlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
-    table.register(ListConfigResources.Request.class, new ListConfigResourcesHandler(image));
-    table.register(
+    registry.register(ListConfigResources.Request.class, new ListConfigResourcesHandler(image));
+    registry.register(
         UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, zkStores));
   }
 
   /** Serves the APIs for authentication, ACLs, quotas and delegation tokens. */
   void serveSecurity(KafkaAclStore acls, DelegationTokenManager tokens) {
-    table.register(SaslHandshake.Request.class, new SaslHandshakeHandler());
-    table.register(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
-    table.register(
+    registry.register(SaslHandshake.Request.class, new SaslHandshakeHandler());
+    registry.register(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
+    registry.register(
         DescribeUserScramCredentials.Request.class, new DescribeUserScramCredentialsHandler(image));
-    table.register(
+    registry.register(
         AlterUserScramCredentials.Request.class,
         new AlterUserScramCredentialsHandler(metadataCache, zkStores));
-    table.register(DescribeAcls.Request.class, new DescribeAclsHandler(acls::snapshot));
-    table.register(CreateAcls.Request.class, new CreateAclsHandler(acls));
-    table.register(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
-    table.register(
+    registry.register(DescribeAcls.Request.class, new DescribeAclsHandler(acls::snapshot));
+    registry.register(CreateAcls.Request.class, new CreateAclsHandler(acls));
+    registry.register(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
+    registry.register(
         DescribeClientQuotas.Request.class,
-        new DescribeClientQuotasHandler(() -> ClientQuotaLoader.rules(image.get())));
-    table.register(
+        new DescribeClientQuotasHandler(() -> ClientQuotaLoader.quotaSnapshot(image.get())));
+    registry.register(
         AlterClientQuotas.Request.class, new AlterClientQuotasHandler(metadataCache, zkStores));
     DelegationTokenService tokenOperations = tokens.operations(metadataCache, zkStores);
-    table.register(
+    registry.register(
         CreateDelegationToken.Request.class, new CreateDelegationTokenHandler(tokenOperations));
-    table.register(
+    registry.register(
         RenewDelegationToken.Request.class, new RenewDelegationTokenHandler(tokenOperations));
-    table.register(
+    registry.register(
         ExpireDelegationToken.Request.class, new ExpireDelegationTokenHandler(tokenOperations));
-    table.register(
+    registry.register(
         DescribeDelegationToken.Request.class, new DescribeDelegationTokenHandler(tokenOperations));
   }
 
   /** Serves the requests that brokers send to the controller. */
   public void serveRequestsToController() {
-    table.register(
+    registry.register(
         AlterPartition.Request.class, new AlterPartitionHandler(metadataCache, controllerClient));
-    table.register(
+    registry.register(
         ControlledShutdown.Request.class, new ControlledShutdownHandler(controllerClient));
-    table.register(
+    registry.register(
         AllocateProducerIds.Request.class,
         new AllocateProducerIdsHandler(zkStores, controllerClient));
   }
 
   /** Serves the requests that the controller sends to brokers. */
   void serveRequestsFromController(ControlPlaneHandlerContext controllerRequests) {
-    table.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
-    table.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
-    table.register(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
+    registry.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
+    registry.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
+    registry.register(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
   }
 
   /** Serves the client metrics APIs (KIP-714), unless {@code telemetry} is null. */
   void serveTelemetry(@Nullable ClientTelemetryManager telemetry) {
     if (telemetry != null) {
-      table.register(
+      registry.register(
           GetTelemetrySubscriptions.Request.class, new GetTelemetrySubscriptionsHandler(telemetry));
-      table.register(
+      registry.register(
           PushTelemetry.Request.class,
           new PushTelemetryHandler(telemetry, CpuHeavyRequestExecutor.executor()));
     }

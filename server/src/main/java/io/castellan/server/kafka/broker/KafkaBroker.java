@@ -128,7 +128,7 @@ public final class KafkaBroker implements AutoCloseable {
     // Membership: open the ZooKeeper session, and read the ids and the dynamic config. The
     // listeners come before log recovery, so that a port in use is reported early.
     BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
-    ClusterAndBrokerId identity = identify(lifecycle, directories);
+    ClusterAndBrokerId identity = resolveIdentity(lifecycle, directories);
     BrokerListenerReconfigurer listenerReconfigurer =
         network.applyDynamicConfig(lifecycle, maintenanceLane);
     KafkaAclStore acls = security.load(lifecycle, runtime);
@@ -169,7 +169,7 @@ public final class KafkaBroker implements AutoCloseable {
     apis.serveMetadata();
     apis.serveProduce(
         partitions,
-        new ProduceAppender(coordinators.txnMembership(), verifiesPartitions),
+        new ProduceAppender(coordinators.txnPartitionVerifier(), verifiesPartitions),
         topicStats);
     apis.serveLogs(storage, replication.throttle("leader"), reads, topicStats, clock);
     apis.serveGroups(coordinators.groups().shards(), clock);
@@ -227,7 +227,7 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   /** Determines the broker and cluster ids, and checks or writes each {@code meta.properties}. */
-  private ClusterAndBrokerId identify(BrokerLifecycle lifecycle, LogDirectories directories)
+  private ClusterAndBrokerId resolveIdentity(BrokerLifecycle lifecycle, LogDirectories directories)
       throws Exception {
     int storedId = directories.brokerId();
     ClusterAndBrokerId identity =

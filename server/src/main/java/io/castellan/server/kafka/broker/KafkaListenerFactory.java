@@ -50,7 +50,7 @@ final class KafkaListenerFactory {
                 sockets.backlog(), sockets.sendBufferBytes(), sockets.receiveBufferBytes(), true),
             sockets.requestMaxBytes(),
             sockets.maxIdleMs(),
-            () -> security.guard(endpoint.name())),
+            () -> security.authConfig(endpoint.name())),
         transport,
         handlers,
         codecs,

@@ -40,7 +40,7 @@ final class PartitionReplicationWiring implements AutoCloseable {
     this.lifecycle = lifecycle;
     this.metadataCache = lifecycle.metadataCache();
 
-    this.stats = lifecycle.replicationCounts();
+    this.stats = lifecycle.replicationStats();
     ReplicationSettings settings = config.replication();
     InterBrokerClientConfig clientConfig =
         new InterBrokerClientConfig(
@@ -95,7 +95,7 @@ final class PartitionReplicationWiring implements AutoCloseable {
     return new PartitionReplicationContext(
         config.replication().lagTimeMs(),
         brokerLiveness(),
-        lifecycle.controllerClient().isrRequests(),
+        lifecycle.controllerClient().isrChangeSubmitter(),
         fetchers,
         stats);
   }

@@ -64,14 +64,14 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
   }
 
   @Override
-  public void resolve(String groupId, Collection<String> regexes, Predicate<String> visible) {
-    executor.execute(() -> new Search(groupId, regexes, visible).runSlice());
+  public void resolve(String groupId, Collection<String> regexes, Predicate<String> isVisible) {
+    executor.execute(() -> new Search(groupId, regexes, isVisible).runSlice());
   }
 
   /** The state of one search. Runs on the executor. */
   private final class Search {
     private final String groupId;
-    private final Predicate<String> visible;
+    private final Predicate<String> isVisible;
     private final List<String> names = new ArrayList<>(cluster.get().topics().keySet());
     private final Iterator<String> regexes;
     private final Map<String, List<String>> topics = new HashMap<>();
@@ -88,10 +88,10 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
     /** The index of the next topic name to match against the current expression. */
     private int nextTopicIndex;
 
-    Search(String groupId, Collection<String> regexes, Predicate<String> visible) {
+    Search(String groupId, Collection<String> regexes, Predicate<String> isVisible) {
       this.groupId = groupId;
       this.regexes = regexes.iterator();
-      this.visible = visible;
+      this.isVisible = isVisible;
       names.sort(null);
     }
 
@@ -130,7 +130,7 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
       CostLimitedRegex currentPattern = pattern;
       if (currentPattern != null && nextTopicIndex < names.size()) {
         String topic = names.get(nextTopicIndex++);
-        if (currentPattern.matches(topic) && visible.test(topic)) {
+        if (currentPattern.matches(topic) && isVisible.test(topic)) {
           matching.add(topic);
         }
         return true;

@@ -48,7 +48,7 @@ final class ShareGroupWiring implements AutoCloseable {
   private final CoordinatorRuntime<ShareCoordinatorShard> runtime;
   private final CoordinatorRouter<ShareCoordinatorShard> shards;
   private final PerBrokerClientCache<RemoteShareCoordinatorClient> stateClients;
-  private final PerBrokerClientCache<InterBrokerClient> links;
+  private final PerBrokerClientCache<InterBrokerClient> brokerClients;
   private final ShareStatePersister store;
   private final SharePartitionManager sharePartitionManager;
   private final PartitionHighWatermarkLookup logEnds;
@@ -85,14 +85,15 @@ final class ShareGroupWiring implements AutoCloseable {
             Objects.requireNonNull(Compression.ofId(state.compressionCodec())));
     this.shards =
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(ShareGroupStateTopic.NAME));
-    InterBrokerClientConfig link =
+    InterBrokerClientConfig clientConfig =
         new InterBrokerClientConfig(
             "share-groups", CONNECT_TIMEOUT_MS, 2 * state.writeTimeoutMs(), MAX_RESPONSE_BYTES);
 
     this.stateClients =
-        interBroker.perBroker(link, (peer, loop) -> new RemoteShareCoordinatorClient(peer));
-    this.links = interBroker.perBroker(link);
-    AutoTopicCreationManager creation =
+        interBroker.perBroker(
+            clientConfig, (client, loop) -> new RemoteShareCoordinatorClient(client));
+    this.brokerClients = interBroker.perBroker(clientConfig);
+    AutoTopicCreationManager autoTopicCreation =
         new AutoTopicCreationManager(metadataCache, zkStores, config);
     this.store =
         new DefaultShareStatePersister(
@@ -100,8 +101,8 @@ final class ShareGroupWiring implements AutoCloseable {
             metadataCache::image,
             metadataCache::brokerId,
             stateClients,
-            () -> creation.create(ShareGroupStateTopic.NAME));
-    StreamsInternalTopicCreator topics =
+            () -> autoTopicCreation.create(ShareGroupStateTopic.NAME));
+    StreamsInternalTopicCreator topicCreator =
         new StreamsInternalTopicCreator(
             metadataCache, zkStores, config, host.maintenanceLane().clock());
     DeadLetterTopicManager deadLetterTopics =
@@ -111,7 +112,7 @@ final class ShareGroupWiring implements AutoCloseable {
             new DeadLetterTopicManager.TopicOperations() {
               @Override
               public void create(String name) {
-                topics.create(List.of(deadLetterTopic(name)), CREATION_BACKOFF_MS);
+                topicCreator.create(List.of(deadLetterTopic(name)), CREATION_BACKOFF_MS);
               }
 
               @Override
@@ -123,10 +124,11 @@ final class ShareGroupWiring implements AutoCloseable {
         new DeadLetterTopicProducer(
             groupConfigs::deadLetterConfig,
             deadLetterTopics,
-            new DeadLetterBatchSender(metadataCache::image, partitions, links),
+            new DeadLetterBatchSender(metadataCache::image, partitions, brokerClients),
             host.anyLane(),
             BlockingTaskThreadPools.cpu());
-    this.logEnds = new PartitionHighWatermarkLookup(partitions, metadataCache::image, links);
+    this.logEnds =
+        new PartitionHighWatermarkLookup(partitions, metadataCache::image, brokerClients);
     this.sharePartitionManager =
         new SharePartitionManager(
             sharePartitionLanes, store, deadLetters, groupConfigs::partitionConfig);
@@ -169,7 +171,7 @@ final class ShareGroupWiring implements AutoCloseable {
   /** See {@link PerBrokerClientCache#retain}. */
   void retain(Set<Integer> liveBrokers) {
     stateClients.retain(liveBrokers);
-    links.retain(liveBrokers);
+    brokerClients.retain(liveBrokers);
   }
 
   CoordinatorRuntime<ShareCoordinatorShard> runtime() {
@@ -180,6 +182,6 @@ final class ShareGroupWiring implements AutoCloseable {
   public void close() {
     sharePartitionManager.close();
     stateClients.close();
-    links.close();
+    brokerClients.close();
   }
 }

@@ -38,6 +38,7 @@ final class StreamsGroupWiring {
   }
 
   ModernGroup.Factory factory() {
-    return (groupId, seat) -> new StreamsGroup(groupId, seat, groupConfigs::get, cluster);
+    return (groupId, shardHandle) ->
+        new StreamsGroup(groupId, shardHandle, groupConfigs::get, cluster);
   }
 }

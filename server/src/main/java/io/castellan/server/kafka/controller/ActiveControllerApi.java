@@ -47,8 +47,8 @@ public final class ActiveControllerApi {
    * registration.
    */
   public boolean isBrokerEpochCurrent(int broker, long epoch) {
-    long known = controller().brokerEpoch(broker);
-    return known >= 0 && (epoch == -1 || epoch == known);
+    long registeredEpoch = controller().brokerEpoch(broker);
+    return registeredEpoch >= 0 && (epoch == -1 || epoch == registeredEpoch);
   }
 
   /** Returns the name of the topic with this ID, even if it is not visible to clients, or null. */

@@ -45,7 +45,7 @@ public final class ControllerDriver
   private static final int MAX_LOGGED_PARTITIONS = 10;
 
   private final ControllerStateMachine controller;
-  private final BrokerMembershipConfig settings;
+  private final BrokerMembershipConfig membershipConfig;
   private final RetryingZkClient znodes;
   private final KafkaZnodeVersions format;
   private final KafkaClusterZnodeReader reader;
@@ -54,10 +54,10 @@ public final class ControllerDriver
   private final PartitionReplicationStats stats;
   private final ControllerChannelManager channelManager;
   private final Lane lane;
-  private final BrokerAndTopicWatcher watches;
-  private final ControllerAdminZnodeWatcher adminWatches;
+  private final BrokerAndTopicWatcher brokerAndTopicWatcher;
+  private final ControllerAdminZnodeWatcher adminZnodeWatcher;
   private final PartitionZnodeWriteWaiters waiters = new PartitionZnodeWriteWaiters();
-  private final PartitionElectionMetricsRecorder electionTracker;
+  private final PartitionElectionMetricsRecorder electionMetrics;
   private final RateLimitedPartitionLogger leaderAndIsrErrorLog;
 
   /**
@@ -70,7 +70,7 @@ public final class ControllerDriver
    * The znode versions of partition states that were written but not yet reported to the state
    * machine.
    */
-  private Map<TopicPartition, Integer> written = new LinkedHashMap<>();
+  private Map<TopicPartition, Integer> writtenVersions = new LinkedHashMap<>();
 
   private boolean started;
   private boolean stopped;
@@ -90,38 +90,38 @@ public final class ControllerDriver
       RetryingZkClient znodes,
       FencedZkWriter fencedWriter,
       KafkaZnodeVersions format,
-      BrokerMembershipConfig settings,
+      BrokerMembershipConfig membershipConfig,
       LocalBrokerChannel localBroker,
       PartitionReplicationStats stats,
       InterBrokerClientFactory clientFactory,
       Lane lane) {
     this.controller = controller;
-    this.settings = settings;
+    this.membershipConfig = membershipConfig;
     this.znodes = znodes;
     this.format = format;
     this.reader = new KafkaClusterZnodeReader(znodes);
     this.writer = new ControllerZkWriter(znodes, fencedWriter, format, this);
     this.localBroker = localBroker;
     this.stats = stats;
-    this.electionTracker = new PartitionElectionMetricsRecorder(stats);
+    this.electionMetrics = new PartitionElectionMetricsRecorder(stats);
     this.leaderAndIsrErrorLog =
         new RateLimitedPartitionLogger(
             task -> lane.schedule(RateLimitedPartitionLogger.WINDOW_MS, task));
     this.lane = lane;
     this.channelManager =
         new ControllerChannelManager(
-            settings.channelManagerConfig(localBroker.brokerId(), controller.epoch()),
+            membershipConfig.channelManagerConfig(localBroker.brokerId(), controller.epoch()),
             clientFactory,
             this,
             lane);
-    this.watches =
+    this.brokerAndTopicWatcher =
         new BrokerAndTopicWatcher(
             controller,
             reader,
             () -> localBroker.image().topics(),
             localBroker::publishNow,
             this::execute);
-    this.adminWatches =
+    this.adminZnodeWatcher =
         new ControllerAdminZnodeWatcher(
             controller,
             znodes,
@@ -149,7 +149,7 @@ public final class ControllerDriver
                 reader.childNames(
                     TopicZnode.PARENT,
                     names -> {
-                      watches.readAll(
+                      brokerAndTopicWatcher.readAll(
                           names,
                           topics -> {
                             initial.topics = topics;
@@ -173,8 +173,8 @@ public final class ControllerDriver
     started = true;
     // Issue these ZooKeeper reads first, so that they overlap with sending the initial state to the
     // brokers, which is slow with many topics.
-    watches.refreshTopics();
-    adminWatches.start();
+    brokerAndTopicWatcher.refreshTopics();
+    adminZnodeWatcher.start();
     ControllerOutput output = controller.start(initial.brokers, initial.topics, initial.deletions);
     log.info(
         "Controller is ready epoch={} brokers={} topics={}",
@@ -185,20 +185,20 @@ public final class ControllerDriver
     eventsDuringLoad.forEach(event -> onEvent(event.type(), event.path()));
     eventsDuringLoad.clear();
     scheduleLeaderRebalance(INITIAL_REBALANCE_DELAY_MS);
-    reportStallsLater(new StalledControllerOperationLogger());
+    scheduleStallCheck(new StalledControllerOperationLogger());
   }
 
-  private void reportStallsLater(StalledControllerOperationLogger reporter) {
+  private void scheduleStallCheck(StalledControllerOperationLogger stallLogger) {
     var unused =
         lane.schedule(
             StalledControllerOperationLogger.CHECK_MS,
             () -> {
               if (!stopped) {
-                reporter.report(
+                stallLogger.report(
                     controller.stalledOperations(),
                     controller.liveBrokers(),
                     lane.clock().monotonicMs());
-                reportStallsLater(reporter);
+                scheduleStallCheck(stallLogger);
               }
             });
   }
@@ -239,8 +239,8 @@ public final class ControllerDriver
   /** Handles a watch event. */
   public void onEvent(EventType type, String path) {
     if (isActive()) {
-      watches.onEvent(type, path);
-      adminWatches.onEvent(path);
+      brokerAndTopicWatcher.onEvent(type, path);
+      adminZnodeWatcher.onEvent(path);
     } else if (!stopped) {
       // The initial load may have read this znode before the change.
       eventsDuringLoad.add(new WatchEvent(type, path));
@@ -249,10 +249,10 @@ public final class ControllerDriver
 
   @Override
   public void onStatesWritten(Map<TopicPartition, Integer> versions) {
-    if (written.isEmpty()) {
+    if (writtenVersions.isEmpty()) {
       lane.execute(this::drainWrittenStates);
     }
-    written.putAll(versions);
+    writtenVersions.putAll(versions);
   }
 
   /**
@@ -260,9 +260,9 @@ public final class ControllerDriver
    * images of whole topics.
    */
   private void drainWrittenStates() {
-    Map<TopicPartition, Integer> versions = written;
-    written = new LinkedHashMap<>();
-    electionTracker.onWritten(versions.keySet(), lane.clock().nanoTime());
+    Map<TopicPartition, Integer> versions = writtenVersions;
+    writtenVersions = new LinkedHashMap<>();
+    electionMetrics.onWritten(versions.keySet(), lane.clock().nanoTime());
     execute(controller.onStatesWritten(versions));
   }
 
@@ -272,9 +272,9 @@ public final class ControllerDriver
         topicPartition,
         found -> {
           if (found == null) {
-            watches.onStateMissing(topicPartition);
+            brokerAndTopicWatcher.onStateMissing(topicPartition);
           } else {
-            electionTracker.onConflict(
+            electionMetrics.onConflict(
                 topicPartition, found.state().leader(), lane.clock().nanoTime());
             execute(controller.onStateConflict(topicPartition, found));
           }
@@ -286,7 +286,7 @@ public final class ControllerDriver
   public void onTopicWritten(String topic, int version) {
     execute(controller.onTopicWritten(topic, version));
     if (version < 0) {
-      watches.refreshTopic(topic);
+      brokerAndTopicWatcher.refreshTopic(topic);
     }
   }
 
@@ -303,7 +303,7 @@ public final class ControllerDriver
             () -> {
               if (!stopped) {
                 // Rereading the topic retries the assignment changes that are still pending.
-                watches.refreshTopic(topic);
+                brokerAndTopicWatcher.refreshTopic(topic);
               }
             });
   }
@@ -311,10 +311,10 @@ public final class ControllerDriver
   @Override
   public void onTopicDeleted(String topic) {
     log.info("Deleted topic={}", topic);
-    watches.removeTopicConfig(topic);
+    brokerAndTopicWatcher.removeTopicConfig(topic);
     execute(controller.onTopicDeleted(topic));
-    watches.refreshTopics(); // The topic may have been recreated in the meantime.
-    watches.refreshDeletions();
+    brokerAndTopicWatcher.refreshTopics(); // The topic may have been recreated in the meantime.
+    brokerAndTopicWatcher.refreshDeletions();
   }
 
   /** Executes an output of the state machine. */
@@ -351,7 +351,7 @@ public final class ControllerDriver
           output.rejectedIsrExpansions().size(),
           output.rejectedIsrExpansions().stream().limit(MAX_LOGGED_PARTITIONS).toList());
     }
-    electionTracker.onElectionsStarted(output.newLeaders(), lane.clock().nanoTime());
+    electionMetrics.onElectionsStarted(output.newLeaders(), lane.clock().nanoTime());
     writer.write(output.writes());
     waiters.onWritesCompleted(output.completedWrites());
   }
@@ -405,8 +405,8 @@ public final class ControllerDriver
   }
 
   @Override
-  public void onLivenessChanged(int broker, boolean gone) {
-    if (gone) {
+  public void onLivenessChanged(int broker, boolean down) {
+    if (down) {
       log.warn(
           "Detected that a broker's process is down; moving its partition leadership to other"
               + " brokers without waiting for its ZooKeeper session to expire broker={}",
@@ -420,7 +420,7 @@ public final class ControllerDriver
 
   /** Schedules the periodic preferred leader election ({@code auto.leader.rebalance.enable}). */
   private void scheduleLeaderRebalance(long delayMs) {
-    if (!settings.config().controller().autoRebalance()) {
+    if (!membershipConfig.config().controller().autoRebalance()) {
       return;
     }
     var unused =
@@ -433,14 +433,15 @@ public final class ControllerDriver
               List<TopicPartition> imbalanced =
                   controller
                       .elections()
-                      .imbalancedPartitions(settings.config().controller().imbalancePercentage());
+                      .imbalancedPartitions(
+                          membershipConfig.config().controller().imbalancePercentage());
               if (!imbalanced.isEmpty()) {
                 log.info(
                     "Starting automatic preferred leader election partitionCount={}",
                     imbalanced.size());
                 execute(controller.onElection(ElectionType.PREFERRED, imbalanced));
               }
-              scheduleLeaderRebalance(settings.config().controller().imbalanceCheckMs());
+              scheduleLeaderRebalance(membershipConfig.config().controller().imbalanceCheckMs());
             });
   }
 }

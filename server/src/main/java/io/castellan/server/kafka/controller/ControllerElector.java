@@ -162,9 +162,9 @@ public final class ControllerElector {
         List.of(
             new ZkMultiOperation.CheckVersion(ControllerEpochZnode.PATH, epochVersion),
             new ZkMultiOperation.DeleteNode(ControllerZnode.PATH, -1)),
-        removed -> {
-          log.debug("Deletion of /controller finished result={}", removed.error());
-          if (removed.error() == KeeperError.BAD_VERSION) {
+        result -> {
+          log.debug("Deletion of /controller finished result={}", result.error());
+          if (result.error() == KeeperError.BAD_VERSION) {
             deleteControllerZnodeIfOwnedBy(
                 // The epoch znode changed since it was read, possibly by an operator.
                 session, reason);
@@ -180,12 +180,12 @@ public final class ControllerElector {
           if (result.error() == KeeperError.NO_NODE) {
             checkController();
           } else if (result.isOk()) {
-            onController(result.get());
+            onControllerZnodeRead(result.get());
           }
         });
   }
 
-  private void onController(GetData.Response node) {
+  private void onControllerZnodeRead(GetData.Response node) {
     ControllerZnode controller;
     try {
       controller = ControllerZnode.decode(node.data());

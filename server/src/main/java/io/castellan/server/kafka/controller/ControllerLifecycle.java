@@ -24,7 +24,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
 
   private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
 
-  private final BrokerMembershipConfig settings;
+  private final BrokerMembershipConfig membershipConfig;
   private final KafkaZnodeVersions format;
   private final RetryingZkClient znodes;
   private final LocalBrokerChannel localBroker;
@@ -42,7 +42,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
    * @param onFenced runs when a write shows that another controller has been elected
    */
   public ControllerLifecycle(
-      BrokerMembershipConfig settings,
+      BrokerMembershipConfig membershipConfig,
       KafkaZnodeVersions format,
       RetryingZkClient znodes,
       LocalBrokerChannel localBroker,
@@ -50,7 +50,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
       InterBrokerClientFactory clientFactory,
       Lane lane,
       Runnable onFenced) {
-    this.settings = settings;
+    this.membershipConfig = membershipConfig;
     this.format = format;
     this.znodes = znodes;
     this.localBroker = localBroker;
@@ -89,23 +89,23 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
                 localBroker.brokerId(),
                 epoch,
                 format.topicIds(),
-                settings.config().topicCreation().deletable(),
+                membershipConfig.config().topicCreation().deletable(),
                 this::isUncleanElectionEnabled,
                 (topic, replicas) -> MinIsrResolver.resolve(localBroker.image(), topic, replicas),
                 UuidGenerator::next));
-    ControllerDriver elected =
+    ControllerDriver newDriver =
         new ControllerDriver(
             controller,
             znodes,
             fencedWriter(epoch, epochVersion),
             format,
-            settings,
+            membershipConfig,
             localBroker,
             stats,
             clientFactory,
             lane);
-    driver = elected;
-    elected.start();
+    driver = newDriver;
+    newDriver.start();
   }
 
   /**
@@ -128,17 +128,16 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
    * broker config is the default.
    */
   private boolean isUncleanElectionEnabled(String topic) {
-    ClusterImage current = localBroker.image();
-    String setting = current.topicConfig(topic).get(UNCLEAN_ELECTION);
+    ClusterImage image = localBroker.image();
+    String setting = image.topicConfig(topic).get(UNCLEAN_ELECTION);
     if (setting == null) {
-      setting =
-          current.brokerConfig(Integer.toString(localBroker.brokerId())).get(UNCLEAN_ELECTION);
+      setting = image.brokerConfig(Integer.toString(localBroker.brokerId())).get(UNCLEAN_ELECTION);
     }
     if (setting == null) {
-      setting = current.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).get(UNCLEAN_ELECTION);
+      setting = image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).get(UNCLEAN_ELECTION);
     }
     return (setting == null || setting.isBlank())
-        ? settings.config().controller().uncleanElection()
+        ? membershipConfig.config().controller().uncleanElection()
         : Boolean.parseBoolean(setting.strip());
   }
 

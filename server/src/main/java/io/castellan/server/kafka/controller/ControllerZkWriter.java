@@ -91,8 +91,8 @@ final class ControllerZkWriter {
       createStates(create);
     } else if (write instanceof ControllerZnodeWrite.DeleteTopic delete) {
       deleteTopic(delete);
-    } else if (write instanceof ControllerZnodeWrite.RemoveDeleteRequest drop) {
-      deleteNode(DeleteTopicZnode.path(drop.topic()), () -> {});
+    } else if (write instanceof ControllerZnodeWrite.RemoveDeleteRequest remove) {
+      deleteNode(DeleteTopicZnode.path(remove.topic()), () -> {});
     } else if (write instanceof ControllerZnodeWrite.DeletePreferredElectionZnode) {
       deleteNode(PartitionListZnodeFormat.PREFERRED_ELECTION_PATH, () -> {});
     } else if (write instanceof ControllerZnodeWrite.SetReassignments set) {
@@ -140,8 +140,8 @@ final class ControllerZkWriter {
    * distinct states.
    */
   private Function<PartitionStateZnode, byte[]> cachingEncoder() {
-    Map<PartitionStateZnode, byte[]> written = new HashMap<>();
-    return state -> written.computeIfAbsent(state, key -> key.encode(format));
+    Map<PartitionStateZnode, byte[]> encoded = new HashMap<>();
+    return state -> encoded.computeIfAbsent(state, key -> key.encode(format));
   }
 
   /** Writes the states in one multi, and retries them individually if it fails. */
@@ -181,13 +181,14 @@ final class ControllerZkWriter {
    * controller or a retried multi may have created some of the znodes.
    */
   private void createStates(ControllerZnodeWrite.CreateStates create) {
-    List<Map.Entry<Integer, PartitionStateZnode>> all = new ArrayList<>(create.states().entrySet());
+    List<Map.Entry<Integer, PartitionStateZnode>> states =
+        new ArrayList<>(create.states().entrySet());
     // The partitions znode is created together with partition 0.
     boolean withParent = create.states().containsKey(0);
     Function<PartitionStateZnode, byte[]> encoder = cachingEncoder();
-    for (int from = 0; from < all.size(); from += PARTITIONS_PER_MULTI) {
+    for (int from = 0; from < states.size(); from += PARTITIONS_PER_MULTI) {
       List<Map.Entry<Integer, PartitionStateZnode>> batch =
-          all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_MULTI));
+          states.subList(from, Math.min(states.size(), from + PARTITIONS_PER_MULTI));
       List<ZkMultiOperation> writes = new ArrayList<>();
       if (withParent && from == 0) {
         writes.add(createPersistentOp(PartitionStateZnode.partitionsPath(create.topic())));
@@ -252,14 +253,15 @@ final class ControllerZkWriter {
   /** Deletes the partitions in batches, then whatever is left of the topic one znode at a time. */
   private void deleteTopic(ControllerZnodeWrite.DeleteTopic delete) {
     String topic = delete.topic();
-    List<Integer> all = List.copyOf(delete.partitions());
-    List<List<Integer>> parts = new ArrayList<>();
-    for (int from = 0; from < all.size(); from += PARTITIONS_PER_MULTI) {
-      parts.add(all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_MULTI)));
+    List<Integer> partitions = List.copyOf(delete.partitions());
+    List<List<Integer>> batches = new ArrayList<>();
+    for (int from = 0; from < partitions.size(); from += PARTITIONS_PER_MULTI) {
+      batches.add(
+          partitions.subList(from, Math.min(partitions.size(), from + PARTITIONS_PER_MULTI)));
     }
     znodes.forEach(
-        parts,
-        (part, next) -> deletePartitions(topic, part, next),
+        batches,
+        (batch, next) -> deletePartitions(topic, batch, next),
         () ->
             deleteTree(
                 TopicZnode.path(topic),

@@ -22,13 +22,13 @@ final class PartitionElectionMetricsRecorder {
   /** The maximum number of partitions listed in one log line. */
   private static final int MAX_LOGGED_PARTITIONS = 10;
 
-  private final PartitionReplicationStats counts;
+  private final PartitionReplicationStats stats;
   private final Map<TopicPartition, PendingElection> pending = new HashMap<>();
 
   private record PendingElection(int leader, boolean unclean, long startNanos) {}
 
-  PartitionElectionMetricsRecorder(PartitionReplicationStats counts) {
-    this.counts = counts;
+  PartitionElectionMetricsRecorder(PartitionReplicationStats stats) {
+    this.stats = stats;
   }
 
   /** Starts tracking leader changes that are about to be written. */
@@ -47,11 +47,11 @@ final class PartitionElectionMetricsRecorder {
     }
     List<TopicPartition> unclean = new ArrayList<>();
     for (TopicPartition partition : partitions) {
-      PendingElection elected = pending.remove(partition);
-      if (elected != null) {
-        counts.onElected(
-            TimeUnit.NANOSECONDS.toMicros(nowNanos - elected.startNanos), elected.unclean);
-        if (elected.unclean) {
+      PendingElection election = pending.remove(partition);
+      if (election != null) {
+        stats.onElected(
+            TimeUnit.NANOSECONDS.toMicros(nowNanos - election.startNanos), election.unclean);
+        if (election.unclean) {
           unclean.add(partition);
         }
       }
@@ -70,8 +70,8 @@ final class PartitionElectionMetricsRecorder {
    * when only the write's response was lost.
    */
   void onConflict(TopicPartition partition, int leader, long nowNanos) {
-    PendingElection elected = pending.get(partition);
-    if (elected != null && elected.leader == leader) {
+    PendingElection election = pending.get(partition);
+    if (election != null && election.leader == leader) {
       onWritten(List.of(partition), nowNanos);
     } else {
       pending.remove(partition);

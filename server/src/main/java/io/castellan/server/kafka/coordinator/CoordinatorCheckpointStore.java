@@ -162,14 +162,15 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
       LatestRecordsByKey latest = new LatestRecordsByKey(MAX_BYTES, () -> closed);
       long from = fileExists() ? restoreOrInvalidate(checkpointFor(partition), latest) : 0;
       LatestRecordsByKey.ReadProgress progress = latest.readLog(shardLog, partition, from);
-      long missing = from > 0 ? 0 : minRecordsSaved - (progress.recordCount() - latest.count());
-      if (missing <= 0 && progress.offset() > from) {
+      long savingsShortfall =
+          from > 0 ? 0 : minRecordsSaved - (progress.recordCount() - latest.count());
+      if (savingsShortfall <= 0 && progress.offset() > from) {
         checkpointFor(partition).write(latest, progress.offset());
       }
       // Each update rewrites all keys, so skip rounds to keep its cost small relative to the
       // appends.
       roundsToSkip.put(
-          partition, (int) (Math.max(missing, 2L * latest.count()) / RECORDS_PER_ROUND));
+          partition, (int) (Math.max(savingsShortfall, 2L * latest.count()) / RECORDS_PER_ROUND));
       log.debug(
           "Coordinator checkpoint update finished topic={} partition={} fromOffset={} toOffset={}"
               + " written={} records={} ms={}",
@@ -177,7 +178,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
           partition,
           from,
           progress.offset(),
-          missing <= 0,
+          savingsShortfall <= 0,
           latest.count(),
           (System.nanoTime() - startNanos) / 1_000_000);
     } catch (CancellationException e) {
@@ -217,11 +218,11 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
     RebuildableKeyValueStore store =
         openStore.computeIfAbsent(
             file,
-            same -> {
+            path -> {
               if (closed) {
                 throw new IllegalStateException("The coordinator checkpoint store is closed");
               }
-              return RebuildableKeyValueStoreFactory.open(same);
+              return RebuildableKeyValueStoreFactory.open(path);
             });
     return new CoordinatorCheckpoint(topic, partition, shardLog, store);
   }

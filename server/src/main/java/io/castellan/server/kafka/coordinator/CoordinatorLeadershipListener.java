@@ -33,19 +33,19 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
   }
 
   @Override
-  public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState decision) {
-    CompletionStage<ErrorCode> done = partitions.becomeLeaderOrFollower(decision);
-    CoordinatorRuntime<?> runtime = runtimesByTopic.get(decision.topicPartition().topic());
+  public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState state) {
+    CompletionStage<ErrorCode> done = partitions.becomeLeaderOrFollower(state);
+    CoordinatorRuntime<?> runtime = runtimesByTopic.get(state.topicPartition().topic());
     if (runtime == null) {
       return done;
     }
-    int partition = decision.topicPartition().partition();
+    int partition = state.topicPartition().partition();
     return done.thenApply(
         error -> {
-          if (error == ErrorCode.NONE && decision.leader() == brokerId) {
-            runtime.onElection(partition, decision.leaderEpoch());
+          if (error == ErrorCode.NONE && state.leader() == brokerId) {
+            runtime.onElection(partition, state.leaderEpoch());
           } else {
-            resign(runtime, partition, decision.leaderEpoch(), error);
+            resign(runtime, partition, state.leaderEpoch(), error);
           }
           return error;
         });

@@ -377,16 +377,16 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void runOnNext(
-      List<PartitionContext> remaining,
+      List<PartitionContext> allContexts,
       int index,
       ErrorCode firstError,
       Task<S> task,
       Consumer<ErrorCode> onComplete) {
-    if (index == remaining.size()) {
+    if (index == allContexts.size()) {
       onComplete.accept(firstError);
       return;
     }
-    PartitionContext context = remaining.get(index);
+    PartitionContext context = allContexts.get(index);
     context.lane.execute(
         () -> {
           ErrorCode error = firstError;
@@ -395,7 +395,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           } else if (context.loading && firstError == ErrorCode.NONE) {
             error = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
           }
-          runOnNext(remaining, index + 1, error, task, onComplete);
+          runOnNext(allContexts, index + 1, error, task, onComplete);
         });
   }
 
@@ -423,10 +423,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void endTransaction(PartitionContext context, S shard, Marker marker) {
-    LenientCoordinatorRecordReplayer records = loader.sinkFor(context.partition, shard);
+    LenientCoordinatorRecordReplayer sink = loader.sinkFor(context.partition, shard);
     int count =
         context.openTransactions.completeTransaction(
-            marker.producerId, marker.offset, marker.committed, records);
+            marker.producerId, marker.offset, marker.committed, sink);
     if (count > 0) {
       shard.onTransactionCommitted(now(context));
     }

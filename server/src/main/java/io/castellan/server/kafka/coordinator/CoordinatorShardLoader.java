@@ -62,21 +62,21 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   private CoordinatorLoadResult<S> read(int partition) {
     long startNanos = System.nanoTime();
     S shard = factory.get();
-    LenientCoordinatorRecordReplayer records = sinkFor(partition, shard);
-    long from = checkpoints.restore(partition, records);
+    LenientCoordinatorRecordReplayer sink = sinkFor(partition, shard);
+    long from = checkpoints.restore(partition, sink);
     if (from < 0) {
       shard = factory.get();
-      records = sinkFor(partition, shard);
+      sink = sinkFor(partition, shard);
       from = 0;
     }
-    CoordinatorLoader loader = new CoordinatorLoader(records);
+    CoordinatorLoader loader = new CoordinatorLoader(sink);
     ErrorCode error = log.read(partition, from, FetchIsolation.LOG_END, loader);
     return new CoordinatorLoadResult<>(
         shard,
         error,
         from,
         loader,
-        records.skippedCount(),
+        sink.skippedCount(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
   }
 

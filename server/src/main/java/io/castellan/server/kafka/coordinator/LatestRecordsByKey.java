@@ -59,7 +59,7 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
    */
   ReadProgress readLog(CoordinatorLog log, int partition, long from) {
     CoordinatorLoader loader = new CoordinatorLoader(this);
-    long[] until = {from};
+    long[] completeUpTo = {from};
     log.read( // if the read fails partway, the records read so far are still valid
         partition,
         from,
@@ -67,10 +67,10 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
         (batches, nextOffset) -> {
           loader.onBatches(batches, nextOffset);
           if (!loader.isInTransaction()) {
-            until[0] = nextOffset;
+            completeUpTo[0] = nextOffset;
           }
         });
-    return new ReadProgress(until[0], loader.recordCount());
+    return new ReadProgress(completeUpTo[0], loader.recordCount());
   }
 
   /** Returns the number of keys. */
@@ -84,12 +84,12 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
       throw new CancellationException("the checkpoint store is closing");
     }
     Bytes recordKey = Bytes.copyOf(key);
-    Value before =
+    Value previous =
         value == null
             ? values.remove(recordKey)
             : values.put(recordKey, new Value(timestampMs, Bytes.copyOf(value)));
-    if (before != null) {
-      sizeInBytes -= sizeOf(recordKey, before.bytes.size());
+    if (previous != null) {
+      sizeInBytes -= sizeOf(recordKey, previous.bytes.size());
     }
     if (value != null) {
       sizeInBytes += sizeOf(recordKey, value.remaining());

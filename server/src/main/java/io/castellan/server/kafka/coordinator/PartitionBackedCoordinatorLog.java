@@ -67,13 +67,13 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
   @Override
   public void append(
       int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted) {
-    HostedPartitionHandle proxy = partitions.find(topic, partition);
-    if (proxy == null) {
+    HostedPartitionHandle handle = partitions.find(topic, partition);
+    if (handle == null) {
       batch.release();
       whenCommitted.accept(ErrorCode.NOT_LEADER_OR_FOLLOWER, -1L);
       return;
     }
-    proxy.appendInline(
+    handle.appendInline(
         new PartitionAppendRequest(
             batch,
             AppendOrigin.COORDINATOR,
@@ -88,11 +88,11 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
 
   @Override
   public ErrorCode read(int partition, long fromOffset, FetchIsolation until, BatchSink sink) {
-    HostedPartitionHandle proxy = partitions.find(topic, partition);
-    if (proxy == null) {
+    HostedPartitionHandle handle = partitions.find(topic, partition);
+    if (handle == null) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
-    LogView view = proxy.view();
+    LogView view = handle.view();
     ByteBuf buffer = Unpooled.buffer();
     try {
       long offset = Math.max(fromOffset, view.logStartOffset());
@@ -108,7 +108,7 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         }
         long next = readBatches(slice, buffer.clear(), offset, sink);
         // A corrupt batch may have an arbitrary last offset.
-        if (next <= offset || (next > end && next > proxy.view().logEndOffset())) {
+        if (next <= offset || (next > end && next > handle.view().logEndOffset())) {
           throw new IOException(
               "Corrupt batch: next offset "
                   + next
@@ -134,12 +134,12 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
 
   @Override
   public void awaitReplication(int partition, Consumer<ErrorCode> onReplicated) {
-    HostedPartitionHandle proxy = partitions.find(topic, partition);
-    if (proxy == null) {
+    HostedPartitionHandle handle = partitions.find(topic, partition);
+    if (handle == null) {
       onReplicated.accept(ErrorCode.NOT_LEADER_OR_FOLLOWER);
       return;
     }
-    proxy.awaitReplicas(
+    handle.awaitReplicas(
         timeoutMs,
         error -> {
           if (error == ErrorCode.REQUEST_TIMED_OUT) {
@@ -152,12 +152,12 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
 
   @Override
   public @Nullable LogPrefixFingerprint prefix(int partition, long offset) {
-    HostedPartitionHandle proxy = partitions.find(topic, partition);
-    Uuid topicId = proxy == null ? null : proxy.topicId();
-    if (proxy == null || topicId == null || topicId.isZero()) {
+    HostedPartitionHandle handle = partitions.find(topic, partition);
+    Uuid topicId = handle == null ? null : handle.topicId();
+    if (handle == null || topicId == null || topicId.isZero()) {
       return null;
     }
-    LogView view = proxy.view();
+    LogView view = handle.view();
     return offset <= view.logStartOffset()
             || offset > view.logEndOffset()
             || offset < view.cleanerOffset()

@@ -44,8 +44,8 @@ public final class ClassicGroupRequestRouter {
           ClassicJoinGroupResult.forError(ErrorCode.INVALID_GROUP_ID, request.memberId()));
       return;
     }
-    boolean known = groups.get(groupId) != null;
-    if (!known && !request.memberId().isEmpty()) {
+    boolean groupExisted = groups.get(groupId) != null;
+    if (!groupExisted && !request.memberId().isEmpty()) {
       out.respond(
           callback,
           ClassicJoinGroupResult.forError(ErrorCode.UNKNOWN_MEMBER_ID, request.memberId()));
@@ -77,7 +77,7 @@ public final class ClassicGroupRequestRouter {
           ClassicJoinGroupResult.forError(
               ErrorCode.INCONSISTENT_GROUP_PROTOCOL, request.memberId()));
     }
-    if (!known && entry.isUnused()) {
+    if (!groupExisted && entry.isUnused()) {
       groups.remove(entry); // the group's first member was rejected
       return;
     }
@@ -89,10 +89,10 @@ public final class ClassicGroupRequestRouter {
    * group determines its type.
    */
   private void convertToClassicGroup(GroupWithOffsets entry, long nowMs, CoordinatorEffects out) {
-    Group before = entry.group;
-    ClassicGroup successor = groups.classicFactory().create(before.id(), nowMs);
-    successor.replace(before.tombstones());
-    before.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, nowMs, out);
+    Group previous = entry.group;
+    ClassicGroup successor = groups.classicFactory().create(previous.id(), nowMs);
+    successor.replace(previous.tombstones());
+    previous.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, nowMs, out);
     entry.group = successor;
   }
 

@@ -69,10 +69,10 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       JoinGroupMetadataMemoryLimiter budget) {
     this.retentionCheckMs = retentionCheckMs;
     this.creationCheck = creationCheck;
-    GroupCoordinatorOptions settings = classicFactory.settings();
+    GroupCoordinatorOptions options = classicFactory.options();
     this.groups = new GroupRegistry(classicFactory, factories);
-    this.commits = new OffsetCommitManager(groups, settings, metrics);
-    this.deletions = new GroupDeletionManager(groups, pending, settings, metrics);
+    this.commits = new OffsetCommitManager(groups, options, metrics);
+    this.deletions = new GroupDeletionManager(groups, pending, options, metrics);
     this.metadataBudget = budget.new Account(groups);
     this.classic = new ClassicGroupRequestRouter(groups, metrics, metadataBudget);
     this.replayer = new GroupRecordReplayer(groups);
@@ -104,17 +104,17 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       GroupKind kind,
       Class<G> type,
       boolean createIfAbsent,
-      GroupAction<G> request,
+      GroupAction<G> action,
       Consumer<ErrorCode> onError,
       long nowMs,
       CoordinatorEffects out) {
     GroupWithOffsets existing = groups.get(groupId);
     if (existing != null && type.isInstance(existing.group)) {
-      request.run(type.cast(existing.group));
+      action.run(type.cast(existing.group));
       groups.schedule(existing);
       return;
     }
-    Group before = existing == null ? null : existing.group;
+    Group previous = existing == null ? null : existing.group;
     ErrorCode error = createIfAbsent ? creationCheck.get() : ErrorCode.GROUP_ID_NOT_FOUND;
     if (error != ErrorCode.NONE) {
       onError.accept(error);
@@ -123,24 +123,26 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
     G group = type.cast(groups.create(groupId, kind));
     // Pending members of a classic group can use their member ids in any other group type.
     boolean replaceable =
-        before != null
-            && before.isEmpty()
-            && (before.kind() == GroupKind.CLASSIC || !before.hasPendingMembers());
-    if (before != null && replaceable) {
+        previous != null
+            && previous.isEmpty()
+            && (previous.kind() == GroupKind.CLASSIC || !previous.hasPendingMembers());
+    if (previous != null && replaceable) {
       // The log may hold a classic group record that a previous coordinator failed to delete.
       group.replace(
-          before instanceof ClassicGroup classic ? classic.allTombstones() : before.tombstones());
-    } else if (before != null && !group.upgradeFrom(before, nowMs, out)) {
+          previous instanceof ClassicGroup classic
+              ? classic.allTombstones()
+              : previous.tombstones());
+    } else if (previous != null && !group.upgradeFrom(previous, nowMs, out)) {
       onError.accept(ErrorCode.GROUP_ID_NOT_FOUND);
       return;
     }
     GroupWithOffsets entry = groups.put(group);
-    request.run(group);
+    action.run(group);
     if (!group.hasRecords()) { // the group's first member was rejected
-      if (before == null) {
+      if (previous == null) {
         groups.remove(entry);
       } else {
-        entry.group = before;
+        entry.group = previous;
       }
     }
     groups.schedule(entry);
@@ -246,8 +248,8 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch, PendingTransactionalKeys open, long nowMs, CoordinatorEffects out) {
-    pending.track(open);
+      int leaderEpoch, PendingTransactionalKeys pendingKeys, long nowMs, CoordinatorEffects out) {
+    pending.track(pendingKeys);
     replayer.finish(nowMs, out);
     groups.all().forEach(groups::schedule);
     nextRetentionCheckMs = nowMs + retentionCheckMs;

@@ -32,17 +32,17 @@ final class GroupDeletionManager {
 
   private final GroupRegistry groups;
   private final PendingTransactionalOffsets pending;
-  private final GroupCoordinatorOptions settings;
+  private final GroupCoordinatorOptions options;
   private final GroupMetricsListener metrics;
 
   GroupDeletionManager(
       GroupRegistry groups,
       PendingTransactionalOffsets pending,
-      GroupCoordinatorOptions settings,
+      GroupCoordinatorOptions options,
       GroupMetricsListener metrics) {
     this.groups = groups;
     this.pending = pending;
-    this.settings = settings;
+    this.options = options;
     this.metrics = metrics;
   }
 
@@ -127,18 +127,18 @@ final class GroupDeletionManager {
     }
     Set<String> subscribed = Set.of();
     if (!entry.group.isEmpty()) {
-      Set<String> known = entry.group.subscribedTopics();
-      if (known == null) {
+      Set<String> subscribedTopics = entry.group.subscribedTopics();
+      if (subscribedTopics == null) {
         out.respond(callback, new OffsetDeleteResult(ErrorCode.NON_EMPTY_GROUP, Map.of()));
         return;
       }
-      subscribed = known;
+      subscribed = subscribedTopics;
     }
-    Map<TopicPartition, ErrorCode> outcome = new HashMap<>();
+    Map<TopicPartition, ErrorCode> partitionErrors = new HashMap<>();
     Set<TopicPartition> toDelete = new HashSet<>();
     for (TopicPartition partition : partitions) {
       boolean inUse = subscribed.contains(partition.topic());
-      outcome.put(partition, inUse ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE);
+      partitionErrors.put(partition, inUse ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE);
       if (!inUse
           && (entry.offsets.containsKey(partition) || pending.contains(groupId, partition))) {
         toDelete.add(partition);
@@ -158,14 +158,15 @@ final class GroupDeletionManager {
                   toDelete.size(),
                   topics(toDelete));
             }
-            if (!outcome.isEmpty()) {
+            if (!partitionErrors.isEmpty()) {
               maybeDeleteEmptyClassicGroup(groupId, laterMs, next);
             }
           }
-          ErrorCode failure = GroupAppendErrorMapper.forOffsetCommit(error);
+          ErrorCode groupError = GroupAppendErrorMapper.forOffsetCommit(error);
           next.respond(
               callback,
-              new OffsetDeleteResult(failure, error == ErrorCode.NONE ? outcome : Map.of()));
+              new OffsetDeleteResult(
+                  groupError, error == ErrorCode.NONE ? partitionErrors : Map.of()));
         },
         nowMs,
         out);
@@ -238,7 +239,7 @@ final class GroupDeletionManager {
   void cleanupExpiredOffsets(long nowMs, CoordinatorEffects out) {
     Map<String, List<TopicPartition>> pendingByGroup = pending.find((id, partition) -> true);
     for (GroupWithOffsets entry : groups.all()) {
-      List<TopicPartition> expired = entry.expiredOffsets(settings.offsetsRetentionMs(), nowMs);
+      List<TopicPartition> expired = entry.expiredOffsets(options.offsetsRetentionMs(), nowMs);
       List<TopicPartition> pendingPartitions = pendingByGroup.get(entry.group.id());
       if (pendingPartitions != null) {
         expired.removeAll(Set.copyOf(pendingPartitions));
@@ -269,7 +270,7 @@ final class GroupDeletionManager {
                     + " group={} offsetCount={} retentionMs={} topics={}",
                 entry.group.id(),
                 expired.size(),
-                settings.offsetsRetentionMs(),
+                options.offsetsRetentionMs(),
                 topics(expired));
             callback.onDeleted(nowMs, next);
           },
@@ -325,7 +326,7 @@ final class GroupDeletionManager {
   private static List<CoordinatorRecord> tombstones(
       String groupId, Collection<TopicPartition> partitions) {
     return partitions.stream()
-        .map(deleted -> OffsetCommitRecordSerde.deletedOffset(groupId, deleted))
+        .map(partition -> OffsetCommitRecordSerde.offsetTombstone(groupId, partition))
         .toList();
   }
 

@@ -49,7 +49,7 @@ final class GroupRecordReplayer {
     String groupId = readString(in);
     if (kind != GroupKind.CLASSIC) {
       modernGroups
-          .computeIfAbsent(kind, same -> new HashMap<>())
+          .computeIfAbsent(kind, unused -> new HashMap<>())
           .computeIfAbsent(groupId, id -> groups.create(id, kind))
           .load(version, in.isReadable() ? readString(in) : "", valueBuffer);
     } else if (valueBuffer == null) {

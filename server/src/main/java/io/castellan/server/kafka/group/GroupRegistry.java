@@ -58,7 +58,7 @@ final class GroupRegistry {
   void restore(PersistedClassicGroup stored, long nowMs, CoordinatorEffects out) {
     ClassicGroup group = classicFactory.restore(stored, nowMs);
     put(group);
-    group.onLoaded(classicFactory.settings().maxMembers(), nowMs, out);
+    group.onLoaded(classicFactory.options().maxMembers(), nowMs, out);
   }
 
   /**

@@ -49,7 +49,7 @@ final class GroupWithOffsets {
     Group.OffsetRetention retention = group.retention();
     Set<TopicPartition> beingCommitted = new HashSet<>();
     inFlightCommits.forEach(
-        commit -> commit.offsets().forEach(one -> beingCommitted.add(one.partition())));
+        commit -> commit.offsets().forEach(offset -> beingCommitted.add(offset.partition())));
     List<TopicPartition> expired = new ArrayList<>();
     offsets.forEach(
         (partition, committed) -> {

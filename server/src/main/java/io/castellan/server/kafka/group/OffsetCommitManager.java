@@ -28,13 +28,13 @@ final class OffsetCommitManager {
   private final int maxKeyBytes = KafkaRequestResourceLimits.get().client().maxCopiedBytes();
 
   private final GroupRegistry groups;
-  private final GroupCoordinatorOptions settings;
+  private final GroupCoordinatorOptions options;
   private final GroupMetricsListener metrics;
 
   OffsetCommitManager(
-      GroupRegistry groups, GroupCoordinatorOptions settings, GroupMetricsListener metrics) {
+      GroupRegistry groups, GroupCoordinatorOptions options, GroupMetricsListener metrics) {
     this.groups = groups;
-    this.settings = settings;
+    this.options = options;
     this.metrics = metrics;
   }
 
@@ -65,7 +65,8 @@ final class OffsetCommitManager {
               }
               if (keyBytes[0] <= maxKeyBytes) {
                 CoordinatorRecord record =
-                    OffsetCommitRecordSerde.offset(groupId, offset.partition(), offset.committed());
+                    OffsetCommitRecordSerde.offsetRecord(
+                        groupId, offset.partition(), offset.committed());
                 keyBytes[0] += record.key().length;
                 records.add(record);
               }
@@ -137,15 +138,15 @@ final class OffsetCommitManager {
   }
 
   private boolean tooLarge(String metadata) {
-    return metadata.length() > settings.maxOffsetMetadataBytes()
-        || metadata.getBytes(StandardCharsets.UTF_8).length > settings.maxOffsetMetadataBytes();
+    return metadata.length() > options.maxOffsetMetadataBytes()
+        || metadata.getBytes(StandardCharsets.UTF_8).length > options.maxOffsetMetadataBytes();
   }
 
   private static List<ErrorCode> mapOffsets(
-      CommitOffsetsRequest request, Function<CommitOffsetsRequest.Offset, ErrorCode> code) {
+      CommitOffsetsRequest request, Function<CommitOffsetsRequest.Offset, ErrorCode> validator) {
     ErrorCode[] codes = new ErrorCode[request.offsets().size()];
     for (int i = 0; i < codes.length; i++) {
-      codes[i] = code.apply(request.offsets().get(i));
+      codes[i] = validator.apply(request.offsets().get(i));
     }
     return Arrays.asList(codes);
   }

@@ -26,7 +26,7 @@ final class OffsetCommitRecordSerde {
 
   private OffsetCommitRecordSerde() {}
 
-  static CoordinatorRecord offset(
+  static CoordinatorRecord offsetRecord(
       String groupId, TopicPartition partition, CommittedOffset committed) {
     boolean expires = committed.expireTimeMs() >= 0;
     return new CoordinatorRecord(
@@ -42,7 +42,7 @@ final class OffsetCommitRecordSerde {
                 Uuid.ZERO)));
   }
 
-  static CoordinatorRecord deletedOffset(String groupId, TopicPartition partition) {
+  static CoordinatorRecord offsetTombstone(String groupId, TopicPartition partition) {
     return new CoordinatorRecord(key(groupId, partition), null);
   }
 

@@ -15,17 +15,17 @@ import java.util.function.BiPredicate;
  * by its shard's lane.
  */
 final class PendingTransactionalOffsets {
-  private PendingTransactionalKeys records = PendingTransactionalKeys.NONE;
+  private PendingTransactionalKeys pendingKeys = PendingTransactionalKeys.NONE;
 
   /** Starts tracking the log's open transactions, once the log is loaded. */
-  void track(PendingTransactionalKeys open) {
-    records = open;
+  void track(PendingTransactionalKeys keys) {
+    pendingKeys = keys;
   }
 
   /** Returns whether the group has a pending offset for the partition. */
   boolean contains(String groupId, TopicPartition partition) {
-    return !records.keys().isEmpty()
-        && records.keys().contains(Bytes.wrap(OffsetCommitRecordSerde.key(groupId, partition)));
+    return !pendingKeys.keys().isEmpty()
+        && pendingKeys.keys().contains(Bytes.wrap(OffsetCommitRecordSerde.key(groupId, partition)));
   }
 
   /**
@@ -34,7 +34,7 @@ final class PendingTransactionalOffsets {
    */
   Map<String, List<TopicPartition>> find(BiPredicate<String, TopicPartition> filter) {
     Map<String, List<TopicPartition>> found = new HashMap<>();
-    for (Bytes key : records.keys()) {
+    for (Bytes key : pendingKeys.keys()) {
       OffsetCommitRecord.Key parsedKey = OffsetCommitRecordSerde.readKey(key);
       if (parsedKey != null) {
         TopicPartition partition = new TopicPartition(parsedKey.topic(), parsedKey.partition());

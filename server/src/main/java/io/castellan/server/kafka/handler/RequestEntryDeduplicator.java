@@ -41,21 +41,21 @@ public final class RequestEntryDeduplicator<T> {
    */
   public static <T, K extends Comparable<K>> RequestEntryDeduplicator<T> of(
       List<T> entries, Function<T, @Nullable K> key) {
-    RequestEntryDeduplicator<T> repeats = new RequestEntryDeduplicator<>(entries.size());
+    RequestEntryDeduplicator<T> deduplicator = new RequestEntryDeduplicator<>(entries.size());
     Map<K, Integer> slotByKey = new HashMap<>();
     for (int i = 0; i < entries.size(); i++) {
       K entryKey = key.apply(entries.get(i));
       Integer existingSlot =
-          entryKey == null ? null : slotByKey.putIfAbsent(entryKey, repeats.distinct.size());
+          entryKey == null ? null : slotByKey.putIfAbsent(entryKey, deduplicator.distinct.size());
       if (existingSlot == null) {
-        repeats.slots[i] = repeats.distinct.size();
-        repeats.distinct.add(entries.get(i));
+        deduplicator.slots[i] = deduplicator.distinct.size();
+        deduplicator.distinct.add(entries.get(i));
       } else {
-        repeats.slots[i] = existingSlot;
-        repeats.repeated.set(existingSlot);
+        deduplicator.slots[i] = existingSlot;
+        deduplicator.repeated.set(existingSlot);
       }
     }
-    return repeats;
+    return deduplicator;
   }
 
   /** Returns the distinct entries in the order of their first occurrence. */

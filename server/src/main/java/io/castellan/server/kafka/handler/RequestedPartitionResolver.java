@@ -25,11 +25,12 @@ public final class RequestedPartitionResolver {
     }
   }
 
-  private final HostedPartitionRegistry table;
+  private final HostedPartitionRegistry registry;
   private final ClusterMetadataLookup cluster;
 
-  public RequestedPartitionResolver(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
-    this.table = table;
+  public RequestedPartitionResolver(
+      HostedPartitionRegistry registry, ClusterMetadataLookup cluster) {
+    this.registry = registry;
     this.cluster = cluster;
   }
 
@@ -42,13 +43,13 @@ public final class RequestedPartitionResolver {
     if (!byId) {
       return name;
     }
-    String hosted = table.topicName(topicId);
+    String hosted = registry.topicName(topicId);
     return hosted != null ? hosted : cluster.topicName(topicId);
   }
 
   /** Looks up a partition that this broker must lead. */
   public Result findLeader(String topic, int partition) {
-    HostedPartitionHandle found = table.find(topic, partition);
+    HostedPartitionHandle found = registry.find(topic, partition);
     if (found != null) {
       ErrorCode error = found.role().error();
       return error == ErrorCode.NONE ? new Result(error, found) : Result.ofError(error);
@@ -61,7 +62,7 @@ public final class RequestedPartitionResolver {
 
   /** Reports that one of a partition's files could not be read. */
   public void onUnreadable(String topic, int partition) {
-    HostedPartitionHandle found = table.find(topic, partition);
+    HostedPartitionHandle found = registry.find(topic, partition);
     if (found != null) {
       found.onReadFailure();
     }
@@ -72,7 +73,7 @@ public final class RequestedPartitionResolver {
    * from followers.
    */
   public Result findReadable(String topic, int partition, boolean allowsFollower) {
-    HostedPartitionHandle found = table.find(topic, partition);
+    HostedPartitionHandle found = registry.find(topic, partition);
     return found != null && allowsFollower && found.role().isFollower()
         ? new Result(ErrorCode.NONE, found)
         : findLeader(topic, partition);

@@ -43,16 +43,15 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   @Override
-  public void handlerAdded(ChannelHandlerContext added) {
-    context = added;
+  public void handlerAdded(ChannelHandlerContext ctx) {
+    context = ctx;
   }
 
   @Override
-  public void channelActive(ChannelHandlerContext active) {
+  public void channelActive(ChannelHandlerContext ctx) {
     int tickMs = Math.max(MIN_TICK_MS, config.requestTimeoutMs() / 4);
     timeoutCheck =
-        active
-            .executor()
+        ctx.executor()
             .scheduleAtFixedRate(this::checkTimeout, tickMs, tickMs, TimeUnit.MILLISECONDS);
   }
 
@@ -62,10 +61,10 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
    * have arrived.
    */
   void onAuthenticated(long sessionMs) {
-    ChannelHandlerContext open = context;
-    if (open != null) {
+    ChannelHandlerContext ctx = context;
+    if (ctx != null) {
       drainTimer =
-          open.executor()
+          ctx.executor()
               .schedule(
                   this::startDraining,
                   (long) (sessionMs * SESSION_LIFETIME_FRACTION),
@@ -91,8 +90,8 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   /** Writes a request. Its callback receives the response or the failure. */
   void send(InterBrokerRequest<?, ?> pending) {
-    ChannelHandlerContext open = context;
-    if (open == null || !open.channel().isActive()) {
+    ChannelHandlerContext ctx = context;
+    if (ctx == null || !ctx.channel().isActive()) {
       pending.callback().onFailure(client.withBrokerAddress(closeReason));
       return;
     }
@@ -100,13 +99,13 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     try {
       frame =
           pending.encode(
-              open.alloc(), codecs, oldestCorrelationId + inFlight.size(), config.clientId());
+              ctx.alloc(), codecs, oldestCorrelationId + inFlight.size(), config.clientId());
     } catch (IllegalArgumentException encodeFailure) {
       pending.callback().onFailure(pending.api() + " v" + pending.version() + ": " + encodeFailure);
       return;
     }
     inFlight.add(pending);
-    open.writeAndFlush(frame, open.voidPromise());
+    ctx.writeAndFlush(frame, ctx.voidPromise());
   }
 
   void close(String reason) {
@@ -117,7 +116,7 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   @Override
-  protected void channelRead0(ChannelHandlerContext active, ByteBuf frame) {
+  protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
     InterBrokerRequest<?, ?> pending = inFlight.peek();
     if (pending == null) {
       close("sent a response without a request");
@@ -151,12 +150,12 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   @Override
-  public void exceptionCaught(ChannelHandlerContext active, Throwable cause) {
+  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     close(cause.getMessage() == null ? cause.toString() : cause.getMessage());
   }
 
   @Override
-  public void channelInactive(ChannelHandlerContext inactive) {
+  public void channelInactive(ChannelHandlerContext ctx) {
     if (timeoutCheck != null) {
       timeoutCheck.cancel(false);
     }

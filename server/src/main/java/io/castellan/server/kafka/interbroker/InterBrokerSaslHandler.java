@@ -45,7 +45,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
   private final Codecs codecs;
   private final KafkaFrameDecoder frameDecoder;
   private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
-  private SaslClientLogin.@Nullable ClientExchange attempt;
+  private SaslClientLogin.@Nullable ClientExchange exchange;
   private boolean started;
   private int correlationId;
 
@@ -93,10 +93,10 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
   public void channelRead(ChannelHandlerContext context, Object message) throws IOException {
     ByteBuf frame = (ByteBuf) message;
     try {
-      if (attempt == null) {
+      if (exchange == null) {
         onHandshakeResponse(context, frame);
       } else {
-        onAuthenticateResponse(context, frame, attempt);
+        onAuthenticateResponse(context, frame, exchange);
       }
     } finally {
       frame.release();
@@ -133,9 +133,9 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
       return; // The connection closed while this task was queued.
     }
     try {
-      SaslClientLogin.ClientExchange newAttempt = login.newExchange(host);
-      byte[] token = newAttempt.evaluateChallenge(new byte[0]);
-      context.executor().execute(() -> onInitialToken(context, newAttempt, token));
+      SaslClientLogin.ClientExchange newExchange = login.newExchange(host);
+      byte[] token = newExchange.evaluateChallenge(new byte[0]);
+      context.executor().execute(() -> onInitialToken(context, newExchange, token));
     } catch (SaslException | RuntimeException e) {
       if (context.channel().isActive()) {
         context.fireExceptionCaught(e);
@@ -144,9 +144,9 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
   }
 
   private void onInitialToken(
-      ChannelHandlerContext context, SaslClientLogin.ClientExchange newAttempt, byte[] token) {
+      ChannelHandlerContext context, SaslClientLogin.ClientExchange newExchange, byte[] token) {
     if (context.channel().isActive()) {
-      attempt = newAttempt;
+      exchange = newExchange;
       sendToken(context, token);
     }
   }

@@ -55,22 +55,22 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
     if (broker == null || endpoint == null) {
       return null;
     }
-    CacheEntry<T> known = entries.get(broker.id());
-    if (known == null || !known.endpoint.equals(endpoint)) {
-      known = entries.compute(broker.id(), (id, before) -> replaceIfMoved(before, endpoint));
+    CacheEntry<T> entry = entries.get(broker.id());
+    if (entry == null || !entry.endpoint.equals(endpoint)) {
+      entry = entries.compute(broker.id(), (id, previous) -> replaceIfMoved(previous, endpoint));
     }
-    return known.value;
+    return entry.value;
   }
 
   /**
    * Returns an entry for the endpoint, closing the previous client if the broker's address changed.
    */
-  private CacheEntry<T> replaceIfMoved(@Nullable CacheEntry<T> before, BrokerEndpoint endpoint) {
-    if (before != null) {
-      if (before.endpoint.equals(endpoint)) {
-        return before;
+  private CacheEntry<T> replaceIfMoved(@Nullable CacheEntry<T> previous, BrokerEndpoint endpoint) {
+    if (previous != null) {
+      if (previous.endpoint.equals(endpoint)) {
+        return previous;
       }
-      before.client.close();
+      previous.client.close();
     }
     return open(endpoint);
   }

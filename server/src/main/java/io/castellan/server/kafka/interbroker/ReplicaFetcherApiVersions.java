@@ -21,40 +21,40 @@ public record ReplicaFetcherApiVersions(int fetch, int offsetForLeaderEpoch, int
 
   private static final String OLDEST = "0.11.0-IV2";
 
-  private static final Step[] FETCH = {
-    new Step("3.9-IV0", 17),
-    new Step("3.7-IV4", 16),
-    new Step("3.5-IV1", 15),
-    new Step("3.5-IV0", 14),
-    new Step("3.1-IV0", 13),
-    new Step("2.7-IV1", 12),
-    new Step("2.3-IV1", 11),
-    new Step("2.1-IV2", 10),
-    new Step("2.0-IV1", 8),
-    new Step("1.1-IV0", 7),
-    new Step(OLDEST, 5),
+  private static final VersionThreshold[] FETCH = {
+    new VersionThreshold("3.9-IV0", 17),
+    new VersionThreshold("3.7-IV4", 16),
+    new VersionThreshold("3.5-IV1", 15),
+    new VersionThreshold("3.5-IV0", 14),
+    new VersionThreshold("3.1-IV0", 13),
+    new VersionThreshold("2.7-IV1", 12),
+    new VersionThreshold("2.3-IV1", 11),
+    new VersionThreshold("2.1-IV2", 10),
+    new VersionThreshold("2.0-IV1", 8),
+    new VersionThreshold("1.1-IV0", 7),
+    new VersionThreshold(OLDEST, 5),
   };
 
-  private static final Step[] OFFSET_FOR_LEADER_EPOCH = {
-    new Step("2.8-IV0", 4),
-    new Step("2.3-IV1", 3),
-    new Step("2.1-IV1", 2),
-    new Step("2.0-IV0", 1),
-    new Step(OLDEST, 0),
+  private static final VersionThreshold[] OFFSET_FOR_LEADER_EPOCH = {
+    new VersionThreshold("2.8-IV0", 4),
+    new VersionThreshold("2.3-IV1", 3),
+    new VersionThreshold("2.1-IV1", 2),
+    new VersionThreshold("2.0-IV0", 1),
+    new VersionThreshold(OLDEST, 0),
   };
 
-  private static final Step[] LIST_OFFSETS = {
-    new Step("3.9-IV0", 9),
-    new Step("3.5-IV0", 8),
-    new Step("3.0-IV1", 7),
-    new Step("2.8-IV0", 6),
-    new Step("2.2-IV1", 5),
-    new Step("2.1-IV1", 4),
-    new Step("2.0-IV1", 3),
-    new Step(OLDEST, 1),
+  private static final VersionThreshold[] LIST_OFFSETS = {
+    new VersionThreshold("3.9-IV0", 9),
+    new VersionThreshold("3.5-IV0", 8),
+    new VersionThreshold("3.0-IV1", 7),
+    new VersionThreshold("2.8-IV0", 6),
+    new VersionThreshold("2.2-IV1", 5),
+    new VersionThreshold("2.1-IV1", 4),
+    new VersionThreshold("2.0-IV1", 3),
+    new VersionThreshold(OLDEST, 1),
   };
 
-  private record Step(String since, int version) {}
+  private record VersionThreshold(String since, int version) {}
 
   /** Returns the versions for an inter-broker protocol version. */
   public static ReplicaFetcherApiVersions of(InterBrokerVersion version) {
@@ -79,13 +79,13 @@ public record ReplicaFetcherApiVersions(int fetch, int offsetForLeaderEpoch, int
     return limited.truncateOnFetch() == truncateOnFetch() ? limited : null;
   }
 
-  private static int versionFor(Step[] steps, InterBrokerVersion version) {
-    for (Step step : steps) {
-      if (version.isAtLeast(step.since())) {
-        return step.version();
+  private static int versionFor(VersionThreshold[] thresholds, InterBrokerVersion version) {
+    for (VersionThreshold threshold : thresholds) {
+      if (version.isAtLeast(threshold.since())) {
+        return threshold.version();
       }
     }
-    return steps[steps.length - 1].version();
+    return thresholds[thresholds.length - 1].version();
   }
 
   /** Returns whether Fetch requests can identify topics by ID. */

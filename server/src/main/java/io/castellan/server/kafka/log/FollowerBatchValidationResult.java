@@ -24,27 +24,33 @@ record FollowerBatchValidationResult(
   static FollowerBatchValidationResult validate(
       Records records, long logStartOffset, long logEndOffset) {
     boolean logIsEmpty = logStartOffset == logEndOffset;
-    long first = -1;
-    long next = logEndOffset;
+    long firstOffset = -1;
+    long nextOffset = logEndOffset;
     try {
       while (records.next()) {
         records.ensureValid();
         long base = records.baseOffset();
         long last = records.lastOffset();
-        boolean spansStart = logIsEmpty && first < 0 && last >= next;
-        if ((base < next && !spansStart) || last < base) {
+        boolean spansStart = logIsEmpty && firstOffset < 0 && last >= nextOffset;
+        if ((base < nextOffset && !spansStart) || last < base) {
           return new FollowerBatchValidationResult(
-              "batch offsets: " + base + " to " + last + " (expected: >= " + next + ", ascending)",
+              "batch offsets: "
+                  + base
+                  + " to "
+                  + last
+                  + " (expected: >= "
+                  + nextOffset
+                  + ", ascending)",
               0,
               -1,
-              next);
+              nextOffset);
         }
-        first = first < 0 ? base : first;
-        next = last + 1;
+        firstOffset = firstOffset < 0 ? base : firstOffset;
+        nextOffset = last + 1;
       }
     } catch (InvalidRecordException e) {
-      return new FollowerBatchValidationResult(String.valueOf(e.getMessage()), 0, -1, next);
+      return new FollowerBatchValidationResult(String.valueOf(e.getMessage()), 0, -1, nextOffset);
     }
-    return new FollowerBatchValidationResult(null, records.position(), first, next);
+    return new FollowerBatchValidationResult(null, records.position(), firstOffset, nextOffset);
   }
 }

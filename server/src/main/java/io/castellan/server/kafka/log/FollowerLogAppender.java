@@ -71,19 +71,19 @@ final class FollowerLogAppender {
   }
 
   /** Stages consecutive batches and returns the offset after the last one. */
-  private long stageBatches(ByteBuf buffer, int index, int length, long from, long nowMs)
+  private long stageBatches(ByteBuf buffer, int index, int length, long startOffset, long nowMs)
       throws InvalidRecordException {
-    long next = from;
+    long nextOffset = startOffset;
     TimestampOffset largest = TimestampOffset.NONE;
     for (records.wrap(buffer, index, length); records.next(); ) {
-      next = records.lastOffset() + 1;
+      nextOffset = records.lastOffset() + 1;
       if (records.maxTimestamp() > largest.timestamp()) {
-        largest = new TimestampOffset(records.maxTimestamp(), next - 1);
+        largest = new TimestampOffset(records.maxTimestamp(), nextOffset - 1);
       }
     }
     if (length > 0) {
-      writer.stage(buffer.slice(index, length), next, largest, nowMs);
+      writer.stage(buffer.slice(index, length), nextOffset, largest, nowMs);
     }
-    return next;
+    return nextOffset;
   }
 }

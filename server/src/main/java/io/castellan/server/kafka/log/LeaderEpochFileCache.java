@@ -197,15 +197,15 @@ public final class LeaderEpochFileCache {
    * that contains it.
    */
   void truncateFromStart(long startOffset) {
-    int kept = -1;
+    int firstKeptIndex = -1;
     for (int i = 0; i < entries.size() && entries.get(i).startOffset <= startOffset; i++) {
-      kept = i;
+      firstKeptIndex = i;
     }
-    if (kept < 0 || (kept == 0 && entries.get(0).startOffset == startOffset)) {
+    if (firstKeptIndex < 0 || (firstKeptIndex == 0 && entries.get(0).startOffset == startOffset)) {
       return;
     }
-    List<Entry> changed = new ArrayList<>(entries.subList(kept, entries.size()));
-    changed.set(0, new Entry(entries.get(kept).epoch, startOffset));
+    List<Entry> changed = new ArrayList<>(entries.subList(firstKeptIndex, entries.size()));
+    changed.set(0, new Entry(entries.get(firstKeptIndex).epoch, startOffset));
     entries = List.copyOf(changed);
     dirty = true;
   }

@@ -92,13 +92,14 @@ final class LogSegments {
 
   /** Removes the segments that start after an offset and returns them, newest first. */
   List<LogSegment> removeAfter(long offset) {
-    int kept = segments.length;
-    while (segments[kept - 1].baseOffset() > offset) {
-      kept--;
+    int keptCount = segments.length;
+    while (segments[keptCount - 1].baseOffset() > offset) {
+      keptCount--;
     }
-    List<LogSegment> removed = Arrays.asList(Arrays.copyOfRange(segments, kept, segments.length));
+    List<LogSegment> removed =
+        Arrays.asList(Arrays.copyOfRange(segments, keptCount, segments.length));
     Collections.reverse(removed);
-    segments = Arrays.copyOf(segments, kept);
+    segments = Arrays.copyOf(segments, keptCount);
     return removed;
   }
 
@@ -146,14 +147,17 @@ final class LogSegments {
     return true;
   }
 
-  /** Replaces a segment in the list, or removes it if {@code next} is null. No file is touched. */
-  void substitute(LogSegment old, @Nullable LogSegment next) {
+  /**
+   * Replaces a segment in the list, or removes it if {@code replacement} is null. No file is
+   * touched.
+   */
+  void substitute(LogSegment old, @Nullable LogSegment replacement) {
     List<LogSegment> changed = new ArrayList<>(Arrays.asList(segments));
-    if (next == null) {
+    if (replacement == null) {
       changed.remove(old);
     } else {
-      changed.set(changed.indexOf(old), next);
-      next.setOpenSegmentCache(openFiles);
+      changed.set(changed.indexOf(old), replacement);
+      replacement.setOpenSegmentCache(openFiles);
     }
     segments = changed.toArray(new LogSegment[0]);
   }

@@ -25,16 +25,16 @@ public record LogTailFingerprint(long endOffset, int bytes, int checksum) {
    * first, as after a move between log directories that was interrupted at its final step. Segment
    * boundaries may differ.
    */
-  public static boolean isPrefixOf(Path one, Path other) {
-    LogTailFingerprint tail = lastBatchBefore(Long.MAX_VALUE, one);
+  public static boolean isPrefixOf(Path directory, Path otherDirectory) {
+    LogTailFingerprint tail = lastBatchBefore(Long.MAX_VALUE, directory);
     if (tail == null) {
       return false;
     }
     if (tail.bytes > 0) {
-      return tail.equals(lastBatchBefore(tail.endOffset, other));
+      return tail.equals(lastBatchBefore(tail.endOffset, otherDirectory));
     }
-    LogTailFingerprint end = lastBatchBefore(Long.MAX_VALUE, other);
-    return end != null && end.endOffset >= tail.endOffset;
+    LogTailFingerprint otherTail = lastBatchBefore(Long.MAX_VALUE, otherDirectory);
+    return otherTail != null && otherTail.endOffset >= tail.endOffset;
   }
 
   /** Returns the last batch that ends before an offset, or null if the log is corrupt there. */

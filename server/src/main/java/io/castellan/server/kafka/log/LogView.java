@@ -302,7 +302,7 @@ public final class LogView {
       return null;
     }
     int position = from;
-    int firstBytes = 0;
+    int firstBatchBytes = 0;
     // A read of the whole last append does not need the size of its first batch.
     if (!isInLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
       SegmentBatchHeaderCursor cursor = segment.findFrom(from, offset, until);
@@ -310,12 +310,12 @@ public final class LogView {
         return null;
       }
       position = cursor.position();
-      firstBytes = cursor.sizeInBytes();
+      firstBatchBytes = cursor.sizeInBytes();
     }
     int size = Math.min(maxBytes, until - position);
-    if (size < firstBytes) {
+    if (size < firstBatchBytes) {
       // Never return only a partial batch (KIP-74).
-      size = minOneBatch ? firstBytes : 0;
+      size = minOneBatch ? firstBatchBytes : 0;
     }
     PostRecoverySegmentCrcCheck pending = segment.verification();
     if (pending != null) {
@@ -348,23 +348,24 @@ public final class LogView {
     if (slice.view() != this) {
       return slice.view().abortedTxns(fetchOffset, slice);
     }
-    int first = floorIndex(slice.segmentBaseOffset());
-    return abortedTxns(first, fetchOffset, upperBound(first, slice));
+    int firstSegmentIndex = floorIndex(slice.segmentBaseOffset());
+    return abortedTxns(firstSegmentIndex, fetchOffset, upperBound(firstSegmentIndex, slice));
   }
 
   /**
    * Returns the aborted transactions that overlap an offset range.
    *
-   * @param first the index of the segment in which the range starts
+   * @param firstSegmentIndex the index of the segment in which the range starts
    */
-  public List<AbortedTxn> abortedTxns(int first, long fetchOffset, long upper) {
+  public List<AbortedTxn> abortedTxns(
+      int firstSegmentIndex, long fetchOffset, long upperBoundOffset) {
     List<AbortedTxn> aborted = new ArrayList<>();
-    for (int i = first; i < segments.length; i++) {
+    for (int i = firstSegmentIndex; i < segments.length; i++) {
       for (AbortedTxn txn : segments[i].txnIndex().all()) {
-        if (txn.lastOffset() >= fetchOffset && txn.firstOffset() < upper) {
+        if (txn.lastOffset() >= fetchOffset && txn.firstOffset() < upperBoundOffset) {
           aborted.add(txn);
         }
-        if (txn.lastStableOffset() >= upper) {
+        if (txn.lastStableOffset() >= upperBoundOffset) {
           return aborted;
         }
       }
@@ -426,22 +427,22 @@ public final class LogView {
    * index stores only each segment's maximum.
    */
   public @Nullable TimestampAndOffset offsetOfMaxTimestamp() {
-    int largest = -1;
+    int maxSegmentIndex = -1;
     long timestamp = -1;
     for (int i = 0; i < segments.length; i++) {
       if (maxTimestamp(i) > timestamp) {
-        largest = i;
+        maxSegmentIndex = i;
         timestamp = maxTimestamp(i);
       }
     }
-    if (largest < 0) {
+    if (maxSegmentIndex < 0) {
       return null;
     }
     try {
-      TimestampAndOffset found = searchSegment(largest, timestamp, logStartOffset);
+      TimestampAndOffset found = searchSegment(maxSegmentIndex, timestamp, logStartOffset);
       return found != null
           ? found
-          : searchSegment(largest, timestamp, segments[largest].baseOffset());
+          : searchSegment(maxSegmentIndex, timestamp, segments[maxSegmentIndex].baseOffset());
     } catch (SegmentFileMissingException e) {
       LogView newest = latestView.get();
       return newest == this ? handleMissingSegment(e) : newest.offsetOfMaxTimestamp();

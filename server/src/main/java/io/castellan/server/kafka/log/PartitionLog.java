@@ -94,26 +94,26 @@ public final class PartitionLog {
 
   /** Creates a log from the result of {@link PartitionLogRecovery}. */
   public PartitionLog(
-      PartitionLogRecovery.LoadedLog opened,
+      PartitionLogRecovery.LoadedLog loaded,
       TopicConfig config,
       FileDeletionQueue deletions,
       Runnable ownerCheck) {
-    this.topicPartition = opened.topicPartition();
-    this.directory = opened.directory();
+    this.topicPartition = loaded.topicPartition();
+    this.directory = loaded.directory();
     this.config = config;
     this.ownerCheck = ownerCheck;
-    this.segments = new LogSegments(directory, opened.segments(), deletions);
-    this.epochs = opened.epochs();
-    this.txnIndexes = opened.txnIndexes();
-    this.flusher = new PartitionLogFlusher(directory, epochs, opened.recoveryPoint());
-    this.producers = opened.producers();
+    this.segments = new LogSegments(directory, loaded.segments(), deletions);
+    this.epochs = loaded.epochs();
+    this.txnIndexes = loaded.txnIndexes();
+    this.flusher = new PartitionLogFlusher(directory, epochs, loaded.recoveryPoint());
+    this.producers = loaded.producers();
     this.leaderAppender = new LeaderLogAppender(producers, guards, this::stage);
     this.followerAppender = new FollowerLogAppender(this, this::stage);
     this.offsets =
         new PartitionLogOffsets(
-            opened.logStartOffset(), opened.logEndOffset(), opened.highWatermark());
+            loaded.logStartOffset(), loaded.logEndOffset(), loaded.highWatermark());
     this.rollAge = new SegmentRollAge(topicPartition, config);
-    this.checkpointedHighWatermark = opened.highWatermark();
+    this.checkpointedHighWatermark = loaded.highWatermark();
     this.verifying = segments.active().verification() != null;
     this.lastCheckedEndOffset = offsets.logEndOffset;
     producers.onHighWatermark(offsets.highWatermark);
@@ -152,8 +152,8 @@ public final class PartitionLog {
   }
 
   /** Registers the log's segments with its lane's cache of open files. */
-  public void setOpenSegmentCache(OpenSegmentCache all) {
-    segments.setOpenSegmentCache(all);
+  public void setOpenSegmentCache(OpenSegmentCache cache) {
+    segments.setOpenSegmentCache(cache);
   }
 
   /** Sets the partition that owns the log. */
@@ -769,19 +769,20 @@ public final class PartitionLog {
       return;
     }
     // Open the files before changing anything, because opening can fail transiently.
-    LogSegment last = segments.floor(offset);
-    SegmentBatchHeaderCursor first = last.find(offset, last.sizeInBytes());
-    long end =
-        first == null
+    LogSegment lastKeptSegment = segments.floor(offset);
+    SegmentBatchHeaderCursor firstRemovedBatch =
+        lastKeptSegment.find(offset, lastKeptSegment.sizeInBytes());
+    long newEndOffset =
+        firstRemovedBatch == null
             ? offset
-            : Math.min(offset, Math.max(offsets.logStartOffset, first.baseOffset()));
+            : Math.min(offset, Math.max(offsets.logStartOffset, firstRemovedBatch.baseOffset()));
     List<LogSegment> removed = segments.removeAfter(offset);
     LogSegments.markDeleted(removed); // newest first, so that a crash leaves no gap
-    if (first != null) {
-      last.truncateLog(first.position());
+    if (firstRemovedBatch != null) {
+      lastKeptSegment.truncateLog(firstRemovedBatch.position());
     }
-    offsets.truncateTo(end);
-    beginTruncation(end);
+    offsets.truncateTo(newEndOffset);
+    beginTruncation(newEndOffset);
     segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
     try {
       finishTruncation();

@@ -141,18 +141,18 @@ final class PartitionLogFlusher {
 
   /** Fsyncs the whole log and advances the recovery point to the log end offset. */
   void flush(LogSegment[] segments, long endOffset) {
-    int active = segments.length - 1;
-    for (int i = firstUnflushedIndex(segments); i < active; i++) {
+    int activeIndex = segments.length - 1;
+    for (int i = firstUnflushedIndex(segments); i < activeIndex; i++) {
       segments[i].fsyncWithIndexes();
     }
-    segments[active].fsync();
+    segments[activeIndex].fsync();
     unflushedSnapshots.forEach(ProducerStateSnapshotFile::fsync);
     unflushedSnapshots.clear();
     if (!directorySynced) {
       fsyncDirectory(directory);
       // A new log creates its files with its first record, and the directory needs another fsync
       // then.
-      directorySynced = segments[active].hasFiles();
+      directorySynced = segments[activeIndex].hasFiles();
     }
     epochs.writeIfDirty();
     recoveryPoint = endOffset;
@@ -165,8 +165,8 @@ final class PartitionLogFlusher {
    * the last flush.
    */
   void flushForClose(LogSegment[] segments, long endOffset) {
-    boolean written = indexesWritten || !unflushedSnapshots.isEmpty();
-    if (recoveryPoint < endOffset || (written && endOffset > 0)) {
+    boolean hasUnflushedMetadata = indexesWritten || !unflushedSnapshots.isEmpty();
+    if (recoveryPoint < endOffset || (hasUnflushedMetadata && endOffset > 0)) {
       flush(segments, endOffset);
       segments[segments.length - 1].fsyncWithIndexes();
     }

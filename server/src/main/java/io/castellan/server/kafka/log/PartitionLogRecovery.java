@@ -457,19 +457,19 @@ public final class PartitionLogRecovery {
    *
    * @return the offset after the last batch
    */
-  private long recoverSegments(int first, int until) {
+  private long recoverSegments(int firstIndex, int endIndex) {
     // Producer state is needed to find the transactions that the markers in these segments abort.
     ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
     LogSegment[] all = segments.toArray(new LogSegment[0]);
-    new ProducerStateRebuilder(directory, all).rebuild(replayed, 0, all[first].baseOffset());
-    long end = all[first].baseOffset();
-    if (until == all.length) {
+    new ProducerStateRebuilder(directory, all).rebuild(replayed, 0, all[firstIndex].baseOffset());
+    long end = all[firstIndex].baseOffset();
+    if (endIndex == all.length) {
       // Rebuild the epochs from the batches. The checkpoint may still list an epoch that was
       // truncated before these batches were written.
       epochs.truncateFromEnd(end);
     }
-    for (int i = first; i < Math.min(until, segments.size()); i++) {
-      progress.onSegment(topicPartition, all[i].path(), until - 1 - i);
+    for (int i = firstIndex; i < Math.min(endIndex, segments.size()); i++) {
+      progress.onSegment(topicPartition, all[i].path(), endIndex - 1 - i);
       end = recoverSegment(i, replayed);
       if (isMissingTailBatches(i, end)) {
         deleteSegmentsAfter(i);
@@ -478,9 +478,9 @@ public final class PartitionLogRecovery {
         all[i].seal();
       }
     }
-    if (until == all.length) {
+    if (endIndex == all.length) {
       producersAtEnd = replayed;
-      scannedFromStart = first == 0;
+      scannedFromStart = firstIndex == 0;
     }
     return end;
   }

@@ -155,8 +155,8 @@ final class PartitionLogRepairer {
     }
   }
 
-  private void replace(LogSegment old, LogSegment next) {
-    segments.substitute(old, next);
+  private void replace(LogSegment old, LogSegment replacement) {
+    segments.substitute(old, replacement);
     publish.run();
     old.releaseByOwner();
   }

@@ -169,12 +169,12 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   private void negotiateVersion(InterBrokerClient client) {
     BrokerApiVersions.fetch(
         client,
-        known ->
+        supported ->
             lane.execute(
                 () -> {
                   negotiatedClient = client;
                   version =
-                      known.usableVersion(
+                      supported.usableVersion(
                           ApiKey.ALTER_PARTITION, ApiKey.ALTER_PARTITION.maxVersion());
                   requestInFlight = false;
                   send();
@@ -190,7 +190,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
     client.send(
         ApiKey.ALTER_PARTITION,
         apiVersion,
-        request(batch, apiVersion),
+        buildRequest(batch, apiVersion),
         AlterPartition.Response.class,
         new InterBrokerCallback<AlterPartition.Response>() {
           @Override
@@ -218,7 +218,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
         });
   }
 
-  private AlterPartition.Request request(Map<TopicPartition, PendingChange> batch, int apiVersion) {
+  private AlterPartition.Request buildRequest(
+      Map<TopicPartition, PendingChange> batch, int apiVersion) {
     Map<String, AlterPartition.Request.TopicData> topics = new LinkedHashMap<>();
     batch.forEach(
         (partition, pending) ->
@@ -229,21 +230,21 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
                         new AlterPartition.Request.TopicData(
                             name, pending.topicId, new ArrayList<>()))
                 .partitions()
-                .add(partition(partition.partition(), pending.change, apiVersion)));
+                .add(toPartitionData(partition.partition(), pending.change, apiVersion)));
     return new AlterPartition.Request(
         controllerClient.brokerId(), controllerClient.brokerEpoch(), List.copyOf(topics.values()));
   }
 
-  private static PartitionData partition(int partition, IsrChange change, int apiVersion) {
-    boolean epochs = apiVersion >= FIRST_VERSION_WITH_BROKER_EPOCHS;
+  private static PartitionData toPartitionData(int partition, IsrChange change, int apiVersion) {
+    boolean hasBrokerEpochs = apiVersion >= FIRST_VERSION_WITH_BROKER_EPOCHS;
     List<BrokerState> members = new ArrayList<>();
-    for (int i = 0; epochs && i < change.isr().size(); i++) {
+    for (int i = 0; hasBrokerEpochs && i < change.isr().size(); i++) {
       members.add(new BrokerState(change.isr().get(i), change.brokerEpochs().get(i)));
     }
     return new PartitionData(
         partition,
         change.leaderEpoch(),
-        epochs ? List.of() : change.isr(),
+        hasBrokerEpochs ? List.of() : change.isr(),
         members,
         (byte) 0,
         change.partitionEpoch());

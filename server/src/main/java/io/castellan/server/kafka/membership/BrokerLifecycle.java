@@ -52,7 +52,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BrokerLifecycle.class);
   private static final int REGISTRATION_RETRY_MS = 1000;
 
-  private final BrokerMembershipConfig settings;
+  private final BrokerMembershipConfig membershipConfig;
   private final InterBrokerClientFactory clientFactory;
   private final Lane lane;
   private final BrokerZkSessionCredentialsFile sessionFile;
@@ -61,8 +61,8 @@ public final class BrokerLifecycle implements AutoCloseable {
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
   private final ControllerClient controllerClient;
-  private final PartitionReplicationStats replicationCounts = new PartitionReplicationStats();
-  private final BrokerZkSessionStats sessionCounts = new BrokerZkSessionStats();
+  private final PartitionReplicationStats replicationStats = new PartitionReplicationStats();
+  private final BrokerZkSessionStats sessionStats = new BrokerZkSessionStats();
   private final CompletableFuture<ClusterAndBrokerId> identified = new CompletableFuture<>();
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private @Nullable Membership membership;
@@ -71,35 +71,34 @@ public final class BrokerLifecycle implements AutoCloseable {
 
   /** The components that exist once the broker has joined. */
   private record Membership(
-      BrokerZkRegistration registration,
-      ControllerElector election,
-      DynamicConfigWatcher configs) {}
+      BrokerZkRegistration registration, ControllerElector elector, DynamicConfigWatcher configs) {}
 
   private BrokerLifecycle(
-      BrokerMembershipConfig settings,
+      BrokerMembershipConfig membershipConfig,
       ZkEndpoints servers,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       @Nullable Path sessionFile) {
-    this.settings = settings;
+    this.membershipConfig = membershipConfig;
     this.clientFactory = clientFactory;
     this.lane = lane;
     this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
     this.metadataCache = new MetadataCache(lane, this::onImagePublished);
-    ZooKeeperConnect connect = settings.config().zooKeeper();
+    ZooKeeperConnect connect = membershipConfig.config().zooKeeper();
     ZkClientSettings zkSettings =
         new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
             .withMaxInFlight(connect.maxInFlight())
             .withLogin(ZkClientSaslLoginLoader.find())
             .withAbandoned(this.sessionFile.read());
     this.zk =
-        ZkClient.start(servers, zkSettings, lane, sessionCounts.wrap(new SessionEventHandler()));
+        ZkClient.start(servers, zkSettings, lane, sessionStats.wrap(new SessionEventHandler()));
     this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
     this.zkStores =
-        new ZkStores(znodes, settings.format(), lane, metadataCache, this::activeController);
+        new ZkStores(
+            znodes, membershipConfig.format(), lane, metadataCache, this::activeController);
     this.controllerClient =
         new ControllerClient(
-            settings, clientFactory, lane, metadataCache, zkStores, this::onControllerDown);
+            membershipConfig, clientFactory, lane, metadataCache, zkStores, this::onControllerDown);
   }
 
   /**
@@ -112,13 +111,13 @@ public final class BrokerLifecycle implements AutoCloseable {
    *     and only delays that registration.
    */
   public static BrokerLifecycle connect(
-      BrokerMembershipConfig settings,
+      BrokerMembershipConfig membershipConfig,
       ZkEndpoints servers,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       @Nullable Path sessionFile) {
     BrokerLifecycle lifecycle =
-        new BrokerLifecycle(settings, servers, clientFactory, lane, sessionFile);
+        new BrokerLifecycle(membershipConfig, servers, clientFactory, lane, sessionFile);
     lane.execute(lifecycle::startOnLane);
     return lifecycle;
   }
@@ -134,16 +133,19 @@ public final class BrokerLifecycle implements AutoCloseable {
     lane.execute(
         () ->
             new KafkaClusterZnodeInitializer(
-                    znodes, UuidGenerator::next, settings.config().identity(), this::failStart)
+                    znodes,
+                    UuidGenerator::next,
+                    membershipConfig.config().identity(),
+                    this::failStart)
                 .run(
                     storedBrokerId,
                     (clusterId, id) -> {
                       metadataCache.onIdentified(clusterId, id);
                       KafkaZnodeVersionSelector.detect(
                           znodes,
-                          settings,
-                          found -> {
-                            zkStores.onFormat(found);
+                          membershipConfig,
+                          format -> {
+                            zkStores.setFormat(format);
                             identified.complete(new ClusterAndBrokerId(clusterId, id));
                           });
                     }));
@@ -193,13 +195,13 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   /** Returns the replication counters, to which the controller contributes. */
-  public PartitionReplicationStats replicationCounts() {
-    return replicationCounts;
+  public PartitionReplicationStats replicationStats() {
+    return replicationStats;
   }
 
   /** Returns the ZooKeeper session counters. */
-  public BrokerZkSessionStats sessionCounts() {
-    return sessionCounts;
+  public BrokerZkSessionStats sessionStats() {
+    return sessionStats;
   }
 
   /**
@@ -210,14 +212,15 @@ public final class BrokerLifecycle implements AutoCloseable {
    */
   public CompletableFuture<Void> controlledShutdown() {
     return joined.isDone() && !joined.isCompletedExceptionally()
-        ? ControlledShutdownRequester.request(settings, metadataCache, controllerClient, lane)
+        ? ControlledShutdownRequester.request(
+                membershipConfig, metadataCache, controllerClient, lane)
             .thenRun(() -> lane.execute(this::resignAsController))
         : CompletableFuture.completedFuture(null);
   }
 
   private void resignAsController() {
     if (membership != null && metadataCache.currentImage().brokers().size() > 1) {
-      membership.election.resignForShutdown();
+      membership.elector.resignForShutdown();
     }
   }
 
@@ -240,7 +243,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   /** Publishes metadata changes from now on, and starts the connection timeout. */
   private void startOnLane() {
     lane.onDrained(metadataCache::publishPending);
-    int timeoutMs = settings.config().zooKeeper().connectionTimeoutMs();
+    int timeoutMs = membershipConfig.config().zooKeeper().connectionTimeoutMs();
     ScheduledTaskHandle unused =
         lane.schedule(
             timeoutMs,
@@ -248,7 +251,7 @@ public final class BrokerLifecycle implements AutoCloseable {
               if (sessionId == 0) {
                 failStart(
                     "Cannot connect to ZooKeeper at "
-                        + settings.config().zooKeeper().servers()
+                        + membershipConfig.config().zooKeeper().servers()
                         + ". Check zookeeper.connect and that ZooKeeper is running (no session"
                         + " within zookeeper.connection.timeout.ms="
                         + timeoutMs
@@ -268,25 +271,25 @@ public final class BrokerLifecycle implements AutoCloseable {
             znodes,
             brokerId,
             () ->
-                settings
+                membershipConfig
                     .registration(
                         endpoints.get(),
                         lane.clock().wallClockMs(),
                         possibleDataLoss.getAsBoolean())
                     .encode(format),
             lane,
-            settings.config().zooKeeper().sessionTimeoutMs());
+            membershipConfig.config().zooKeeper().sessionTimeoutMs());
     ControllerLifecycle controller =
         new ControllerLifecycle(
-            settings,
+            membershipConfig,
             format,
             znodes,
             new LocalBrokerChannel(
                 brokerId, replicas, metadataCache::currentImage, metadataCache::publish, lane),
-            replicationCounts,
+            replicationStats,
             clientFactory,
             lane,
-            () -> requireNonNull(membership).election.onFenced());
+            () -> requireNonNull(membership).elector.onFenced());
     controllerClient.onJoined(controller);
     membership =
         new Membership(
@@ -315,9 +318,9 @@ public final class BrokerLifecycle implements AutoCloseable {
   private void onTopicConfig(
       ReplicaStateChangeApplier replicas, String topic, Map<String, String> config) {
     replicas.updateTopicConfig(topic, config);
-    ControllerDriver elected = activeController();
-    if (elected != null) {
-      elected.onTopicConfigChanged(topic);
+    ControllerDriver driver = activeController();
+    if (driver != null) {
+      driver.onTopicConfigChanged(topic);
     }
   }
 
@@ -330,7 +333,7 @@ public final class BrokerLifecycle implements AutoCloseable {
     membership.registration.register(
         epoch -> {
           controllerClient.onRegistered(epoch);
-          membership.election.checkController();
+          membership.elector.checkController();
         },
         reason -> onRegistrationFailed(membership, reason));
   }
@@ -375,7 +378,7 @@ public final class BrokerLifecycle implements AutoCloseable {
 
   private void onControllerDown(int controllerId) {
     if (membership != null && !closed) {
-      membership.election.evictDeadController(controllerId);
+      membership.elector.evictDeadController(controllerId);
     }
   }
 
@@ -402,7 +405,7 @@ public final class BrokerLifecycle implements AutoCloseable {
       zkStores.onExpired();
       if (membership != null) {
         membership.registration.onExpired(sessionId);
-        membership.election.onExpired();
+        membership.elector.onExpired();
         startSession(membership);
       }
     }
@@ -422,11 +425,11 @@ public final class BrokerLifecycle implements AutoCloseable {
         return;
       }
       if (ControllerElector.isElectionPath(path)) {
-        membership.election.checkController();
+        membership.elector.checkController();
       } else if (!membership.configs.onEvent(path)) {
-        ControllerDriver elected = activeController();
-        if (elected != null) {
-          elected.onEvent(type, path);
+        ControllerDriver driver = activeController();
+        if (driver != null) {
+          driver.onEvent(type, path);
         }
       }
     }

@@ -35,17 +35,17 @@ final class ControlledShutdownRequester {
   private @Nullable ScheduledTaskHandle timeout;
 
   private ControlledShutdownRequester(
-      BrokerMembershipConfig brokerSettings,
+      BrokerMembershipConfig membershipConfig,
       MetadataCache metadataCache,
       ControllerClient controllerClient,
       Lane lane,
       Runnable done) {
-    ControllerSettings.Shutdown settings = brokerSettings.config().controller().shutdown();
+    ControllerSettings.Shutdown settings = membershipConfig.config().controller().shutdown();
     this.metadataCache = metadataCache;
     this.controllerClient = controllerClient;
     this.controller = controllerClient.connection();
     this.version =
-        ControllerRpcVersions.of(brokerSettings.interBrokerVersion()).controlledShutdown();
+        ControllerRpcVersions.of(membershipConfig.interBrokerVersion()).controlledShutdown();
     this.attemptsLeft = settings.attempts();
     this.backoffMs = settings.backoffMs();
     this.lane = lane;
@@ -58,15 +58,15 @@ final class ControlledShutdownRequester {
    * @return a future that completes when leadership has moved or the retries are exhausted
    */
   static CompletableFuture<Void> request(
-      BrokerMembershipConfig brokerSettings,
+      BrokerMembershipConfig membershipConfig,
       MetadataCache metadataCache,
       ControllerClient controllerClient,
       Lane lane) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    if (brokerSettings.config().controller().shutdown().enabled()) {
+    if (membershipConfig.config().controller().shutdown().enabled()) {
       ControlledShutdownRequester requester =
           new ControlledShutdownRequester(
-              brokerSettings, metadataCache, controllerClient, lane, () -> done.complete(null));
+              membershipConfig, metadataCache, controllerClient, lane, () -> done.complete(null));
       lane.execute(requester::request);
     } else {
       done.complete(null);

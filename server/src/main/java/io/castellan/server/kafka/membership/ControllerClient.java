@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * controller lane.
  */
 public final class ControllerClient {
-  private final BrokerMembershipConfig settings;
+  private final BrokerMembershipConfig membershipConfig;
   private final Lane lane;
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
@@ -36,13 +36,13 @@ public final class ControllerClient {
    * @param onControllerDown receives the ID of a remote controller whose process is down
    */
   ControllerClient(
-      BrokerMembershipConfig settings,
+      BrokerMembershipConfig membershipConfig,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       MetadataCache metadataCache,
       ZkStores zkStores,
       IntConsumer onControllerDown) {
-    this.settings = settings;
+    this.membershipConfig = membershipConfig;
     this.lane = lane;
     this.metadataCache = metadataCache;
     this.zkStores = zkStores;
@@ -50,8 +50,8 @@ public final class ControllerClient {
         new RemoteControllerConnection(
             metadataCache::currentImage,
             clientFactory,
-            () -> settings.clientConfig(metadataCache.brokerId()),
-            settings.config().listeners(),
+            () -> membershipConfig.clientConfig(metadataCache.brokerId()),
+            membershipConfig.config().listeners(),
             lane,
             onControllerDown);
   }
@@ -71,8 +71,8 @@ public final class ControllerClient {
    */
   public int onControllerEpoch(int epoch) {
     ControllerLifecycle lifecycle = this.controllerLifecycle;
-    int elected = lifecycle == null ? 0 : lifecycle.lastEpoch();
-    return highestControllerEpoch.accumulateAndGet(Math.max(epoch, elected), Math::max);
+    int ownEpoch = lifecycle == null ? 0 : lifecycle.lastEpoch();
+    return highestControllerEpoch.accumulateAndGet(Math.max(epoch, ownEpoch), Math::max);
   }
 
   /**
@@ -84,29 +84,33 @@ public final class ControllerClient {
   public void withController(Consumer<@Nullable ActiveControllerApi> action) {
     lane.execute(
         () -> {
-          ControllerDriver elected = driver();
+          ControllerDriver driver = driver();
           action.accept(
-              elected != null && elected.isActive() ? new ActiveControllerApi(elected) : null);
+              driver != null && driver.isActive() ? new ActiveControllerApi(driver) : null);
         });
   }
 
   /** Returns the source of producer ID blocks for this broker. */
   public ProducerIdBlockSource producerIdBlocks() {
-    ProducerIdBlockSource znode = zkStores.ownProducerIdBlocks();
-    return settings.interBrokerVersion().isAtLeast(RpcProducerIdAllocator.MIN_PROTOCOL_VERSION)
+    ProducerIdBlockSource zkAllocator = zkStores.ownProducerIdBlocks();
+    return membershipConfig
+            .interBrokerVersion()
+            .isAtLeast(RpcProducerIdAllocator.MIN_PROTOCOL_VERSION)
         ? new RpcProducerIdAllocator(
             () -> new AllocateProducerIds.Request(brokerId(), brokerEpoch),
             () -> metadataCache.isController() ? null : controllerConnection.client(),
-            znode,
+            zkAllocator,
             lane)
-        : znode;
+        : zkAllocator;
   }
 
   /** Returns the channel through which local leaders submit ISR changes. */
-  public IsrChangeSubmitter isrRequests() {
-    return settings.interBrokerVersion().isAtLeast(AlterPartitionManager.MIN_PROTOCOL_VERSION)
+  public IsrChangeSubmitter isrChangeSubmitter() {
+    return membershipConfig
+            .interBrokerVersion()
+            .isAtLeast(AlterPartitionManager.MIN_PROTOCOL_VERSION)
         ? new AlterPartitionManager(this, controllerConnection, lane)
-        : zkStores.isrRequests();
+        : zkStores.isrChangeSubmitter();
   }
 
   /**

@@ -41,8 +41,8 @@ final class DynamicConfigWatcher {
 
   private final RetryingZkClient znodes;
   private final KafkaClusterZnodeReader reader;
-  private final QuotaEntityConfigReader entities;
-  private final GroupAndMetricsConfigWatcher extendedConfigs;
+  private final QuotaEntityConfigReader quotaEntities;
+  private final GroupAndMetricsConfigWatcher groupAndMetricsConfigs;
   private final FinalizedFeatureWatcher features;
   private final LongSupplier wallClockMs;
   private final Consumer<ClusterDelta> publish;
@@ -67,8 +67,8 @@ final class DynamicConfigWatcher {
       Consumer<String> onUnknownFeature) {
     this.znodes = znodes;
     this.reader = new KafkaClusterZnodeReader(znodes);
-    this.entities = new QuotaEntityConfigReader(znodes);
-    this.extendedConfigs = new GroupAndMetricsConfigWatcher(znodes, publish);
+    this.quotaEntities = new QuotaEntityConfigReader(znodes);
+    this.groupAndMetricsConfigs = new GroupAndMetricsConfigWatcher(znodes, publish);
     this.features = new FinalizedFeatureWatcher(znodes, publish, onUnknownFeature);
     this.wallClockMs = wallClockMs;
     this.publish = publish;
@@ -78,7 +78,7 @@ final class DynamicConfigWatcher {
 
   /** Sets the watches and loads all configs. Called again in each new session. */
   void start(Runnable done) {
-    extendedConfigs.start();
+    groupAndMetricsConfigs.start();
     features.refresh();
     seenCtimeMs.clear();
     reader.childNames(
@@ -101,7 +101,7 @@ final class DynamicConfigWatcher {
     } else if (path.equals(ConfigChangeNotificationZnode.PARENT)) {
       onNotifications();
     } else {
-      return extendedConfigs.onEvent(path);
+      return groupAndMetricsConfigs.onEvent(path);
     }
     return true;
   }
@@ -145,7 +145,7 @@ final class DynamicConfigWatcher {
           } else if (entity.startsWith(USERS) && entity.indexOf('/', USERS.length()) < 0) {
             readUser(entity.substring(USERS.length()));
           } else {
-            entities.read(entity, publish);
+            quotaEntities.read(entity, publish);
           }
         });
   }
@@ -207,7 +207,7 @@ final class DynamicConfigWatcher {
                         (name, config) ->
                             delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
                         () ->
-                            entities.readAll(
+                            quotaEntities.readAll(
                                 delta,
                                 () -> {
                                   publish.accept(delta);
@@ -246,12 +246,12 @@ final class DynamicConfigWatcher {
   }
 
   private void purgeOldNotifications() {
-    long oldest = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
+    long cutoffMs = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
     seenCtimeMs
         .entrySet()
         .removeIf(
             seen -> {
-              boolean old = seen.getValue() < oldest;
+              boolean old = seen.getValue() < cutoffMs;
               if (old) {
                 znodes.delete(
                     ConfigChangeNotificationZnode.PARENT + "/" + seen.getKey(), ignored -> {});

@@ -25,7 +25,7 @@ final class GroupAndMetricsConfigWatcher {
   private final RetryingZkClient znodes;
   private final KafkaClusterZnodeReader reader;
   private final Consumer<ClusterDelta> publish;
-  private final Set<String> known = new HashSet<>();
+  private final Set<String> loadedPaths = new HashSet<>();
 
   GroupAndMetricsConfigWatcher(RetryingZkClient znodes, Consumer<ClusterDelta> publish) {
     this.znodes = znodes;
@@ -70,7 +70,7 @@ final class GroupAndMetricsConfigWatcher {
 
   private void read(String type, Set<String> names) {
     ClusterDelta delta = new ClusterDelta();
-    known.removeIf(
+    loadedPaths.removeIf(
         path -> {
           boolean matchesType = path.startsWith(type + "/");
           if (matchesType) {
@@ -82,7 +82,7 @@ final class GroupAndMetricsConfigWatcher {
         EntityConfigZnode.ROOT + "/" + type,
         names,
         (name, config) -> {
-          known.add(type + "/" + name);
+          loadedPaths.add(type + "/" + name);
           delta.putEntityConfig(type + "/" + name, config);
         },
         () -> {

@@ -28,36 +28,37 @@ final class KafkaZnodeVersionSelector {
 
   static void detect(
       RetryingZkClient znodes,
-      BrokerMembershipConfig settings,
+      BrokerMembershipConfig membershipConfig,
       Consumer<KafkaZnodeVersions> callback) {
     znodes.read(
         FeatureZnode.PATH,
         false,
         result -> {
-          String old = result.isOk() ? detectOldVersion(result.get().data()) : null;
-          if (settings.config().settings().isSet(IBP_KEY)) {
-            String configured = settings.config().controller().interBrokerVersion();
-            if (old != null && settings.format().featureVersion() > 1) {
+          String oldVersion = result.isOk() ? detectOldVersion(result.get().data()) : null;
+          if (membershipConfig.config().settings().isSet(IBP_KEY)) {
+            String configured = membershipConfig.config().controller().interBrokerVersion();
+            if (oldVersion != null && membershipConfig.format().featureVersion() > 1) {
               log.warn(
                   "The configured {}={} is newer than the Kafka {} metadata format found in"
                       + " ZooKeeper. If this broker becomes controller, brokers older than Kafka {}"
                       + " cannot read what it writes. Upgrade them first or lower the setting",
                   IBP_KEY,
                   configured,
-                  old,
+                  oldVersion,
                   FEATURE_ZNODE_V2_VERSION);
             }
-            callback.accept(settings.format());
+            callback.accept(membershipConfig.format());
             return;
           }
-          if (old != null) {
+          if (oldVersion != null) {
             log.info(
                 "Found ZooKeeper metadata from brokers older than Kafka {}; this broker writes"
                     + " znodes in the Kafka {} format to stay compatible with them",
                 FEATURE_ZNODE_V2_VERSION,
-                old);
+                oldVersion);
           }
-          callback.accept(old == null ? settings.format() : KafkaZnodeVersions.of(old));
+          callback.accept(
+              oldVersion == null ? membershipConfig.format() : KafkaZnodeVersions.of(oldVersion));
         });
   }
 

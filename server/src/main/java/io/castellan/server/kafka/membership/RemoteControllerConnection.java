@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class RemoteControllerConnection {
   private final Supplier<ClusterImage> image;
   private final InterBrokerClientFactory clientFactory;
-  private final Supplier<InterBrokerClientConfig> settings;
+  private final Supplier<InterBrokerClientConfig> clientConfig;
   private final ListenerSettings listeners;
   private final Lane lane;
   private final IntConsumer onControllerDown;
@@ -38,13 +38,13 @@ final class RemoteControllerConnection {
   RemoteControllerConnection(
       Supplier<ClusterImage> image,
       InterBrokerClientFactory clientFactory,
-      Supplier<InterBrokerClientConfig> settings,
+      Supplier<InterBrokerClientConfig> clientConfig,
       ListenerSettings listeners,
       Lane lane,
       IntConsumer onControllerDown) {
     this.image = image;
     this.clientFactory = clientFactory;
-    this.settings = settings;
+    this.clientConfig = clientConfig;
     this.listeners = listeners;
     this.lane = lane;
     this.onControllerDown = onControllerDown;
@@ -73,7 +73,7 @@ final class RemoteControllerConnection {
       BrokerEndpoint endpoint = current == null ? null : endpoint(current);
       controller = current;
       if (current != null && endpoint != null) {
-        client = clientFactory.newClient(endpoint, settings.get());
+        client = clientFactory.newClient(endpoint, clientConfig.get());
         livenessProbe = startLivenessProbe(client, current.id());
       }
     }

@@ -85,8 +85,8 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
     void begin() {
       BrokerApiVersions.fetch(
           client,
-          known -> {
-            if (known.maxVersions().containsKey(ApiKey.ALLOCATE_PRODUCER_IDS)) {
+          supported -> {
+            if (supported.maxVersions().containsKey(ApiKey.ALLOCATE_PRODUCER_IDS)) {
               lane.execute(this::sendRequest);
             } else {
               onFailure("the controller does not support AllocateProducerIds");

@@ -124,7 +124,7 @@ public final class ZkStores {
   }
 
   /** Returns the ISR writer for inter-broker protocol versions that have no AlterPartition. */
-  IsrChangeSubmitter isrRequests() {
+  IsrChangeSubmitter isrChangeSubmitter() {
     return new ZkIsrUpdater(znodes, format, lane);
   }
 
@@ -132,7 +132,7 @@ public final class ZkStores {
     return format;
   }
 
-  void onFormat(KafkaZnodeVersions clusterFormat) {
+  void setFormat(KafkaZnodeVersions clusterFormat) {
     format = clusterFormat;
   }
 

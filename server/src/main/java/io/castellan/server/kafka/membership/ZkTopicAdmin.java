@@ -74,7 +74,7 @@ public final class ZkTopicAdmin {
   }
 
   private void listTopics(
-      Consumer<List<String>> found, Consumer<BrokerClusterJoinException> failed) {
+      Consumer<List<String>> onListed, Consumer<BrokerClusterJoinException> onFailure) {
     lane.execute(
         () ->
             znodes.children(
@@ -82,9 +82,9 @@ public final class ZkTopicAdmin {
                 false,
                 topics -> {
                   if (topics.isOk()) {
-                    found.accept(topics.get().children());
+                    onListed.accept(topics.get().children());
                   } else {
-                    failed.accept(
+                    onFailure.accept(
                         new BrokerClusterJoinException(
                             "Cannot list topics in ZooKeeper (" + topics.error() + ")"));
                   }
@@ -182,9 +182,9 @@ public final class ZkTopicAdmin {
     znodes.put(
         EntityConfigZnode.topicPath(topic),
         configData,
-        written -> {
-          if (written != KeeperError.OK) {
-            done.accept(ZkToKafkaErrorMapper.toErrorCode(written));
+        error -> {
+          if (error != KeeperError.OK) {
+            done.accept(ZkToKafkaErrorMapper.toErrorCode(error));
             return;
           }
           znodes.create(
@@ -231,8 +231,8 @@ public final class ZkTopicAdmin {
    * MetadataCache#awaitImage}.
    */
   public boolean isMarkedForDeletion(String topic) {
-    ControllerDriver elected = activeController.get();
-    return elected != null && elected.controller().isMarkedForDeletion(topic);
+    ControllerDriver driver = activeController.get();
+    return driver != null && driver.controller().isMarkedForDeletion(topic);
   }
 
   /**
@@ -240,8 +240,8 @@ public final class ZkTopicAdmin {
    * called on the controller lane.
    */
   public boolean isDeletionBlocked(String topic) {
-    ControllerDriver elected = activeController.get();
-    return elected != null && elected.controller().isDeletionBlocked(topic);
+    ControllerDriver driver = activeController.get();
+    return driver != null && driver.controller().isDeletionBlocked(topic);
   }
 
   /**

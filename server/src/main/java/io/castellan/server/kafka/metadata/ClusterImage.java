@@ -102,8 +102,8 @@ public final class ClusterImage {
 
   /** Returns the partition, or null if it is unknown. */
   public @Nullable PartitionImage partition(String topic, int partition) {
-    TopicImage known = topics.get(topic);
-    return known == null ? null : known.partition(partition);
+    TopicImage topicImage = topics.get(topic);
+    return topicImage == null ? null : topicImage.partition(partition);
   }
 
   /**

@@ -46,17 +46,17 @@ public final class BrokerMetricsHttpServer implements HttpRequestHandler, AutoCl
   }
 
   @Override
-  public void handle(HttpRequestContext call) {
-    if (!call.path().equals(PATH)) {
-      call.respond(NOT_FOUND, "text/plain", "not found, see " + PATH + "\n");
+  public void handle(HttpRequestContext request) {
+    if (!request.path().equals(PATH)) {
+      request.respond(NOT_FOUND, "text/plain", "not found, see " + PATH + "\n");
       return;
     }
-    switch (call.method()) {
+    switch (request.method()) {
       case "GET", "HEAD" ->
           groups.collect(
-              report ->
-                  call.respond(OK, PrometheusTextWriter.CONTENT_TYPE, metrics.render(report)));
-      default -> call.respond(METHOD_NOT_ALLOWED, null, "");
+              snapshot ->
+                  request.respond(OK, PrometheusTextWriter.CONTENT_TYPE, metrics.render(snapshot)));
+      default -> request.respond(METHOD_NOT_ALLOWED, null, "");
     }
   }
 

@@ -21,28 +21,28 @@ final class QuotaPrometheusMetrics {
   static void addTo(PrometheusTextWriter text, ClientQuotaManager quotas) {
     Map<ClientQuotaType, Map<String, Usage>> usageByKey = new EnumMap<>(ClientQuotaType.class);
     quotas.forEachUsage(
-        (key, entity, perSecond, tokens, throttleTimeMs) ->
+        (quotaType, entity, perSecond, tokens, throttleTimeMs) ->
             usageByKey
-                .computeIfAbsent(key, k -> new TreeMap<>())
+                .computeIfAbsent(quotaType, k -> new TreeMap<>())
                 .put(labels(entity), new Usage(perSecond, throttleTimeMs)));
     usageByKey.forEach(
-        (key, usages) -> {
+        (quotaType, usages) -> {
           text.gauge(
-              rateName(key),
-              "Usage of the " + key.key() + " quota per second",
+              rateName(quotaType),
+              "Usage of the " + quotaType.key() + " quota per second",
               samples ->
                   usages.forEach((labels, usage) -> samples.accept(labels, usage.perSecond)));
           text.gauge(
-              metricPrefix(key) + "throttle_time",
-              "Last throttle time in milliseconds for " + key.key(),
+              metricPrefix(quotaType) + "throttle_time",
+              "Last throttle time in milliseconds for " + quotaType.key(),
               samples ->
                   usages.forEach(
                       (labels, usage) -> samples.accept(labels, (double) usage.throttleTimeMs)));
         });
   }
 
-  private static String metricPrefix(ClientQuotaType key) {
-    return switch (key) {
+  private static String metricPrefix(ClientQuotaType quotaType) {
+    return switch (quotaType) {
       case PRODUCER_BYTE_RATE -> "kafka_server_produce_";
       case CONSUMER_BYTE_RATE -> "kafka_server_fetch_";
       case REQUEST_PERCENTAGE -> "kafka_server_request_";
@@ -51,9 +51,9 @@ final class QuotaPrometheusMetrics {
     };
   }
 
-  private static String rateName(ClientQuotaType key) {
-    return metricPrefix(key)
-        + switch (key) {
+  private static String rateName(ClientQuotaType quotaType) {
+    return metricPrefix(quotaType)
+        + switch (quotaType) {
           case PRODUCER_BYTE_RATE, CONSUMER_BYTE_RATE -> "byte_rate";
           case REQUEST_PERCENTAGE -> "request_time";
           case CONTROLLER_MUTATION_RATE -> "mutation_rate";

@@ -24,7 +24,7 @@ final class ReplicationPrometheusMetrics {
    */
   static void addTo(
       PrometheusTextWriter text,
-      PartitionReplicationStats counts,
+      PartitionReplicationStats stats,
       List<HostedPartitionHandle> partitions,
       long sentBytes) {
     leaderGauge(
@@ -51,18 +51,18 @@ final class ReplicationPrometheusMetrics {
         "Partitions led by this broker whose ISR size equals min.insync.replicas",
         partitions,
         partition -> replicasAboveMinIsr(partition) == 0);
-    counter(text, REPLICAS + "isrshrinks_total", "ISR shrinks", counts.isrShrinks());
-    counter(text, REPLICAS + "isrexpands_total", "ISR expansions", counts.isrExpansions());
+    counter(text, REPLICAS + "isrshrinks_total", "ISR shrinks", stats.isrShrinks());
+    counter(text, REPLICAS + "isrexpands_total", "ISR expansions", stats.isrExpansions());
     counter(
         text,
         REPLICAS + "failedisrupdates_total",
         "ISR updates that were rejected or got no response",
-        counts.isrFailures());
+        stats.isrFailures());
     counter(
         text,
         TOPICS + "replicationbytesin_total",
         "Bytes replicated from leaders",
-        counts.bytesIn());
+        stats.bytesIn());
     counter(text, TOPICS + "replicationbytesout_total", "Bytes sent to followers", sentBytes);
     gauge(
         text,
@@ -73,18 +73,18 @@ final class ReplicationPrometheusMetrics {
         text,
         "castellan_committed_records_lost_total",
         "Committed records truncated on this broker after an unclean leader election",
-        counts.committedRecordsLost());
+        stats.committedRecordsLost());
     counter(
         text,
         "castellan_losses_prevented_total",
         "Times that a replica with possible data loss was denied leadership or ISR membership",
-        counts.lossesPrevented());
-    addElections(text, counts);
+        stats.lossesPrevented());
+    addElections(text, stats);
   }
 
   /** Adds the controller's leader election counters. */
-  private static void addElections(PrometheusTextWriter text, PartitionReplicationStats counts) {
-    SummaryMetricSnapshot micros = counts.electionMicros();
+  private static void addElections(PrometheusTextWriter text, PartitionReplicationStats stats) {
+    SummaryMetricSnapshot micros = stats.electionMicros();
     counter(
         text,
         ELECTIONS + "leaderelectionrateandtimems_count",
@@ -94,7 +94,7 @@ final class ReplicationPrometheusMetrics {
         text,
         ELECTIONS + "uncleanleaderelections_total",
         "Unclean leader elections, which may have lost records",
-        counts.uncleanElections());
+        stats.uncleanElections());
   }
 
   private static int replicasAboveMinIsr(HostedPartitionHandle partition) {
@@ -107,11 +107,11 @@ final class ReplicationPrometheusMetrics {
       String name,
       String help,
       List<HostedPartitionHandle> partitions,
-      Predicate<HostedPartitionHandle> counts) {
+      Predicate<HostedPartitionHandle> filter) {
     long count = 0;
     for (HostedPartitionHandle partition : partitions) {
       PartitionRole role = partition.role();
-      count += role.isLeader() && counts.test(partition) ? 1 : 0;
+      count += role.isLeader() && filter.test(partition) ? 1 : 0;
     }
     gauge(text, REPLICAS + name, help, count);
   }

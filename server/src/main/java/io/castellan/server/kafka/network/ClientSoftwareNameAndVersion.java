@@ -39,11 +39,11 @@ public record ClientSoftwareNameAndVersion(String name, String version) {
    */
   public static ClientSoftwareNameAndVersion of(RequestHeader header, Record request) {
     if (header.apiVersion() >= FIRST_VERSION_WITH_SOFTWARE_NAME
-        && request instanceof ApiVersions.Request named
-        && isValid(named.clientSoftwareName())
-        && isValid(named.clientSoftwareVersion())) {
+        && request instanceof ApiVersions.Request apiVersions
+        && isValid(apiVersions.clientSoftwareName())
+        && isValid(apiVersions.clientSoftwareVersion())) {
       return new ClientSoftwareNameAndVersion(
-          named.clientSoftwareName(), named.clientSoftwareVersion());
+          apiVersions.clientSoftwareName(), apiVersions.clientSoftwareVersion());
     }
     return guess(header);
   }
@@ -59,10 +59,10 @@ public record ClientSoftwareNameAndVersion(String name, String version) {
     if (python.matches()) {
       return new ClientSoftwareNameAndVersion("kafka-python", "~" + python.group(1));
     }
-    for (String known : new String[] {"rdkafka", "sarama", "kafkajs", "kafka-node", "franz-go"}) {
-      if (lower.startsWith(known)) {
+    for (String library : new String[] {"rdkafka", "sarama", "kafkajs", "kafka-node", "franz-go"}) {
+      if (lower.startsWith(library)) {
         return new ClientSoftwareNameAndVersion(
-            known.equals("rdkafka") ? "librdkafka" : known, "~");
+            library.equals("rdkafka") ? "librdkafka" : library, "~");
       }
     }
     if (header.apiKey() != ApiKey.API_VERSIONS) {

@@ -82,8 +82,8 @@ public final class ConnectionQuotas {
   }
 
   /** Applies new limits. Existing connections stay open. */
-  public void update(Config changed) {
-    config = changed;
+  public void update(Config newConfig) {
+    config = newConfig;
     gates.forEach(ListenerGate::resumeIfBelowLimit);
   }
 
@@ -167,7 +167,7 @@ public final class ConnectionQuotas {
     public long onAccepted(Channel connection) {
       count.incrementAndGet();
       total.incrementAndGet();
-      connection.closeFuture().addListener(gone -> onClosed());
+      connection.closeFuture().addListener(closeFuture -> onClosed());
       Config current = config;
       long nowMicros = clock.monotonicMs() * 1000;
       long waitMs =

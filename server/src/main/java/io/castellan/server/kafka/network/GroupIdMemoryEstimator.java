@@ -42,24 +42,24 @@ final class GroupIdMemoryEstimator {
           fetch.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0));
     } else if (request instanceof DescribeShareGroupOffsets.Request describe) {
       return describe.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0);
-    } else if (request instanceof OffsetCommit.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof TxnOffsetCommit.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof OffsetDelete.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof AlterShareGroupOffsets.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof InitializeShareGroupState.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof ReadShareGroupState.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof ReadShareGroupStateSummary.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof WriteShareGroupState.Request named) {
-      return named.groupId().length();
-    } else if (request instanceof DeleteShareGroupState.Request named) {
-      return named.groupId().length();
+    } else if (request instanceof OffsetCommit.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof TxnOffsetCommit.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof OffsetDelete.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof AlterShareGroupOffsets.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof InitializeShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof ReadShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof ReadShareGroupStateSummary.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof WriteShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof DeleteShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
     }
     return 0;
   }

@@ -31,7 +31,7 @@ final class HalfClosedConnectionRebalanceTimer {
 
   private static final short ERROR = ErrorCode.REBALANCE_IN_PROGRESS.code();
 
-  private record DelayedRequest(RequestHeader header, String memberId, ResponseSlot reply) {}
+  private record DelayedRequest(RequestHeader header, String memberId, ResponseSlot responseSlot) {}
 
   private final Codecs codecs;
 
@@ -50,13 +50,13 @@ final class HalfClosedConnectionRebalanceTimer {
   /**
    * Tracks a JoinGroup or SyncGroup request that is about to be handled, and ignores all others.
    */
-  void onRequest(Channel channel, RequestHeader header, Record request, ResponseSlot reply) {
+  void onRequest(Channel channel, RequestHeader header, Record request, ResponseSlot responseSlot) {
     if (header.apiKey() != ApiKey.JOIN_GROUP && header.apiKey() != ApiKey.SYNC_GROUP) {
       return;
     }
     DelayedRequest delayed =
         new DelayedRequest(
-            header, request instanceof JoinGroup.Request join ? join.memberId() : "", reply);
+            header, request instanceof JoinGroup.Request join ? join.memberId() : "", responseSlot);
     if (inputClosed) {
       expireLater(channel, delayed);
       return;
@@ -102,7 +102,7 @@ final class HalfClosedConnectionRebalanceTimer {
       Channel channel, DelayedRequest delayed, Codec<R> codec, R response) {
     RequestHeader header = delayed.header();
     delayed
-        .reply()
+        .responseSlot()
         .send(
             OutboundFrame.response(
                 channel.alloc(),

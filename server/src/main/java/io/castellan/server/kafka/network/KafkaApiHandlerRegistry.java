@@ -26,14 +26,14 @@ public final class KafkaApiHandlerRegistry {
    * @param latencies the request latencies
    */
   public record ServedApi(
-      KafkaApiHandlerBinding<?, ?> route,
+      KafkaApiHandlerBinding<?, ?> binding,
       short minVersion,
       short maxVersion,
       RequestCountsByVersion counts,
       KafkaApiLatencyStats latencies) {
 
     public ApiKey api() {
-      return route.api();
+      return binding.api();
     }
 
     /** Returns the number of requests received with a supported version. */
@@ -54,8 +54,8 @@ public final class KafkaApiHandlerRegistry {
   /** Serves an API in every version that the protocol module can read and write. */
   public <Q extends Record, R extends Record> void register(
       Class<Q> requestType, KafkaApiHandler<Q, R> handler) {
-    KafkaApiHandlerBinding<Q, R> route = new KafkaApiHandlerBinding<>(requestType, handler);
-    add(route, route.api().maxVersion());
+    KafkaApiHandlerBinding<Q, R> binding = new KafkaApiHandlerBinding<>(requestType, handler);
+    add(binding, binding.api().maxVersion());
   }
 
   /** Serves an API up to and including {@code maxVersion}. */
@@ -64,8 +64,8 @@ public final class KafkaApiHandlerRegistry {
     add(new KafkaApiHandlerBinding<>(requestType, handler), maxVersion);
   }
 
-  private void add(KafkaApiHandlerBinding<?, ?> route, int maxVersion) {
-    ApiKey api = route.api();
+  private void add(KafkaApiHandlerBinding<?, ?> binding, int maxVersion) {
+    ApiKey api = binding.api();
     if (!api.serves(maxVersion)) {
       throw new IllegalArgumentException(
           String.format(
@@ -74,7 +74,7 @@ public final class KafkaApiHandlerRegistry {
     }
     ServedApi served =
         new ServedApi(
-            route,
+            binding,
             api.minVersion(),
             (short) maxVersion,
             new RequestCountsByVersion(api.minVersion(), maxVersion),

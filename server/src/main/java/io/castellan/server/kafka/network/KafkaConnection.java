@@ -79,13 +79,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final KafkaApiHandlerRegistry handlers;
   private final Codecs codecs;
   private final KafkaConnectionAuthenticator authenticator;
-  private final ResponseQueue replies;
+  private final ResponseQueue responses;
   private final ListenerContext listenerContext;
-  private final QueuedProduceRequestLimiter budget;
+  private final QueuedProduceRequestLimiter produceLimiter;
   private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
   private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
   private final StartupGate startupGate;
-  private final HalfClosedConnectionRebalanceTimer rebalanceTimeouts;
+  private final HalfClosedConnectionRebalanceTimer rebalanceTimer;
   private boolean inputDrained;
 
   /**
@@ -97,7 +97,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private boolean closing;
   private final RequestQuotaTimeMeter requestTimeMeter;
   private final SocketReadPauseCounter pauses;
-  private boolean waitingForBudget;
+  private boolean waitingForProduceMemory;
   private boolean sentOtherRequest;
   private ClientConnectionCounts.@Nullable CountKey countKey;
 
@@ -105,26 +105,26 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       KafkaApiHandlerRegistry handlers,
       Codecs codecs,
       KafkaConnectionAuthenticator authenticator,
-      InboundBackpressureHandler gate,
+      InboundBackpressureHandler backpressure,
       Executor eventLoop,
       ListenerContext listenerContext) {
     this.handlers = handlers;
     this.codecs = codecs;
     this.authenticator = authenticator;
-    this.replies =
+    this.responses =
         new ResponseQueue(
-            gate,
+            backpressure,
             MAX_OUTSTANDING_PRODUCE,
             MAX_OUTSTANDING_BYTES,
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
-    this.rebalanceTimeouts = new HalfClosedConnectionRebalanceTimer(codecs);
+    this.rebalanceTimer = new HalfClosedConnectionRebalanceTimer(codecs);
     this.listenerContext = listenerContext;
-    this.budget = listenerContext.budget();
+    this.produceLimiter = listenerContext.produceLimiter();
     this.startupGate = listenerContext.startupGate();
     this.requestTimeMeter = new RequestQuotaTimeMeter(listenerContext.quotas());
-    this.pauses = new SocketReadPauseCounter(replies);
+    this.pauses = new SocketReadPauseCounter(responses);
     this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
   }
 
@@ -187,7 +187,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     KafkaApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
     if (served != null && served.serves(header.apiVersion())) {
       served.counts().increment(header.apiVersion());
-      dispatch(ctx, served.route(), served.latencies(), header, frame);
+      dispatch(ctx, served.binding(), served.latencies(), header, frame);
       return;
     }
     frame.release();
@@ -216,13 +216,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
     channelReadComplete(ctx);
     if (inputDrained) {
-      replies.onInputDrained();
+      responses.onInputDrained();
     }
   }
 
   private <Q extends Record, R extends Record> void dispatch(
       ChannelHandlerContext ctx,
-      KafkaApiHandlerBinding<Q, R> route,
+      KafkaApiHandlerBinding<Q, R> binding,
       KafkaApiLatencyStats latencies,
       RequestHeader header,
       ByteBuf frame) {
@@ -237,23 +237,23 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             closeHooks,
             taskBatcher,
             frame,
-            isProduce ? budget : null);
+            isProduce ? produceLimiter : null);
     requestTimeMeter.onRequest(context);
-    if (isProduce && budget.acquire(requestBytes)) {
-      pauseUntilBudgetAvailable(ctx);
+    if (isProduce && produceLimiter.acquire(requestBytes)) {
+      pauseUntilProduceMemoryAvailable(ctx);
     }
     Q request;
     try {
-      request = context.decode(codecs.of(route.requestType(), header.apiVersion()));
+      request = context.decode(codecs.of(binding.requestType(), header.apiVersion()));
     } catch (RequestLimitExceededException e) {
       context.releaseFrame();
       closing |=
           OverLimitKafkaRequestRejector.reject(
               context,
               e,
-              codecs.of(route.responseType(), header.apiVersion()),
+              codecs.of(binding.responseType(), header.apiVersion()),
               ctx.alloc(),
-              replies.next());
+              responses.next());
       return;
     } catch (DecodeException malformed) {
       context.releaseFrame();
@@ -265,19 +265,20 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     if (countKey != null) {
       context.setSoftware(countKey.software());
     }
-    Codec<R> codec = codecs.of(route.responseType(), header.apiVersion());
-    ResponseSlot reply = replies.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
-    rebalanceTimeouts.onRequest(ctx.channel(), header, request, reply);
+    Codec<R> codec = codecs.of(binding.responseType(), header.apiVersion());
+    ResponseSlot responseSlot =
+        responses.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
+    rebalanceTimer.onRequest(ctx.channel(), header, request, responseSlot);
     KafkaConnectionResponder<R> responder =
         new KafkaConnectionResponder<>(
             context,
             codec,
             ctx.alloc(),
-            reply,
+            responseSlot,
             latencies.summaryFor(request),
             ms -> throttleChannel(ctx, context.throttledBy(), ms));
     try {
-      route.handler().handle(context, request, responder);
+      binding.handler().handle(context, request, responder);
     } catch (RuntimeException failure) {
       log.error(
           "Unexpected error while handling a Kafka request; closing the connection request=[{}]",
@@ -297,7 +298,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     try {
       byte @Nullable [] challenge = authenticator.evaluateToken(token);
       if (challenge != null) {
-        replies.next().send(OutboundFrame.of(ctx.alloc(), challenge));
+        responses.next().send(OutboundFrame.of(ctx.alloc(), challenge));
       }
     } catch (SaslException e) {
       closeWithReason("authentication failed: " + e.getMessage());
@@ -344,38 +345,38 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   /**
    * Pauses reading until enough queued Produce requests, from any connection, have been written.
    */
-  private void pauseUntilBudgetAvailable(ChannelHandlerContext ctx) {
-    if (!waitingForBudget) {
-      waitingForBudget = true;
+  private void pauseUntilProduceMemoryAvailable(ChannelHandlerContext ctx) {
+    if (!waitingForProduceMemory) {
+      waitingForProduceMemory = true;
       pauses.pause();
-      budget.whenAvailable(
+      produceLimiter.whenAvailable(
           () ->
               ctx.executor()
                   .execute(
                       () -> {
-                        waitingForBudget = false;
+                        waitingForProduceMemory = false;
                         pauses.resume();
                       }));
     }
   }
 
   /** Throttles the client by pausing reads from its connection. May be called from any thread. */
-  private void throttleChannel(ChannelHandlerContext ctx, ClientQuotaType quotaKey, int ms) {
+  private void throttleChannel(ChannelHandlerContext ctx, ClientQuotaType quotaType, int ms) {
     try {
       if (ctx.executor().inEventLoop()) {
         pauses.pause();
-        listenerContext.quotas().updateThrottledCount(quotaKey, 1);
+        listenerContext.quotas().updateThrottledCount(quotaType, 1);
         ScheduledFuture<?> unused =
             ctx.executor()
                 .schedule(
                     () -> {
-                      listenerContext.quotas().updateThrottledCount(quotaKey, -1);
+                      listenerContext.quotas().updateThrottledCount(quotaType, -1);
                       pauses.resume();
                     },
                     ms,
                     TimeUnit.MILLISECONDS);
       } else {
-        ctx.executor().execute(() -> throttleChannel(ctx, quotaKey, ms));
+        ctx.executor().execute(() -> throttleChannel(ctx, quotaType, ms));
       }
     } catch (RejectedExecutionException eventLoopStopped) {
       log.debug(
@@ -401,8 +402,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             -1,
             List.of(),
             false);
-    ResponseSlot reply = replies.next();
-    reply.send(
+    ResponseSlot responseSlot = responses.next();
+    responseSlot.send(
         OutboundFrame.response(
             ctx.alloc(),
             ApiKey.API_VERSIONS,
@@ -419,7 +420,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         identity().listenerName(),
         identity().peer(),
         reason);
-    replies.next().close();
+    responses.next().close();
   }
 
   @Override
@@ -430,9 +431,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     requestTimeMeter.end();
     int tasks = pendingTasks(ctx);
     if (tasks > tasksBefore && tasks <= MAX_TASKS_BEFORE_RESPONSE) {
-      replies.onReadCompleteAfterTasks();
+      responses.onReadCompleteAfterTasks();
     } else {
-      replies.onReadComplete();
+      responses.onReadComplete();
     }
   }
 
@@ -442,7 +443,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-    replies.onWritabilityChanged();
+    responses.onWritabilityChanged();
   }
 
   @Override
@@ -452,7 +453,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       startupQueue.release();
     }
     untrackClient();
-    replies.onInactive();
+    responses.onInactive();
     authenticator.close();
     closeHooks.onClosed();
   }
@@ -461,14 +462,14 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
     if (event == InputShutdownEvent.CLOSED) {
       closeHooks.onInputClosed();
-      rebalanceTimeouts.onInputClosed(ctx.channel());
+      rebalanceTimer.onInputClosed(ctx.channel());
     } else if (event == InputShutdownEvent.DRAINED) {
       inputDrained = true;
       if (startupQueue == null || startupQueue.isEmpty()) {
-        replies.onInputDrained();
+        responses.onInputDrained();
       }
     } else if (event instanceof IdleStateEvent
-        && (replies.outstanding() == 0 || !ctx.channel().isWritable())) {
+        && (responses.outstanding() == 0 || !ctx.channel().isWritable())) {
       // A connection with a delayed fetch is not idle, but one whose client stopped reading is.
       log.debug("Closing idle connection peer={}", identity().peer());
       ctx.close();

@@ -24,7 +24,7 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
   private final RequestContext context;
   private final Codec<R> codec;
   private final ByteBufAllocator allocator;
-  private final ResponseSlot reply;
+  private final ResponseSlot responseSlot;
   private final ConcurrentSummaryMetric latency;
   private final IntConsumer throttler;
   private final long startNanos = System.nanoTime();
@@ -40,7 +40,7 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
       RequestContext context,
       Codec<R> codec,
       ByteBufAllocator allocator,
-      ResponseSlot reply,
+      ResponseSlot responseSlot,
       ConcurrentSummaryMetric latency,
       IntConsumer throttler) {
     this.latency = latency;
@@ -48,17 +48,17 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
     this.context = context;
     this.codec = codec;
     this.allocator = allocator;
-    this.reply = reply;
+    this.responseSlot = responseSlot;
   }
 
   @Override
   public void send(R response) {
-    send(response, reply::send);
+    send(response, responseSlot::send);
   }
 
   @Override
   public void sendAndClose(R response) {
-    send(response, reply::sendAndClose);
+    send(response, responseSlot::sendAndClose);
   }
 
   private void send(R response, Consumer<OutboundFrame> sender) {
@@ -82,7 +82,7 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
           "Failed to encode the response, closing the connection request=[{}]",
           context,
           encodeFailure);
-      complete(reply::close);
+      complete(responseSlot::close);
       return;
     }
     if (!complete(() -> sender.accept(frame))) {
@@ -135,17 +135,19 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
   }
 
   private void reject(RequestLimitExceededException reason) {
-    complete(() -> OverLimitKafkaRequestRejector.reject(context, reason, codec, allocator, reply));
+    complete(
+        () ->
+            OverLimitKafkaRequestRejector.reject(context, reason, codec, allocator, responseSlot));
   }
 
   @Override
   public void sendNoResponse() {
-    complete(reply::skip);
+    complete(responseSlot::skip);
   }
 
   @Override
   public void close(String reason) {
-    if (complete(reply::close)) {
+    if (complete(responseSlot::close)) {
       log.warn("Closing connection without a response request=[{}] reason={}", context, reason);
     }
   }

@@ -48,18 +48,18 @@ public final class KafkaListener implements AutoCloseable {
 
   private final Config config;
   private final ServerSocketListener listener;
-  private final ConnectionQuotas limits;
+  private final ConnectionQuotas connectionQuotas;
   private final ConnectionAcceptThrottle acceptGate;
   private final AtomicBoolean accepting = new AtomicBoolean();
 
   private KafkaListener(
       Config config,
       ServerSocketListener listener,
-      ConnectionQuotas limits,
+      ConnectionQuotas connectionQuotas,
       ConnectionAcceptThrottle acceptGate) {
     this.config = config;
     this.listener = listener;
-    this.limits = limits;
+    this.connectionQuotas = connectionQuotas;
     this.acceptGate = acceptGate;
   }
 
@@ -76,9 +76,9 @@ public final class KafkaListener implements AutoCloseable {
       ListenerContext listenerContext)
       throws IOException {
     AtomicReference<@Nullable ServerSocketListener> bound = new AtomicReference<>();
-    ConnectionQuotas limits = listenerContext.limits();
+    ConnectionQuotas connectionQuotas = listenerContext.connectionQuotas();
     ConnectionAcceptThrottle acceptGate =
-        limits.newListenerGate(config.name(), () -> resumeAccepting(bound.get()));
+        connectionQuotas.newListenerGate(config.name(), () -> resumeAccepting(bound.get()));
     try {
       ServerSocketListener listener =
           ServerSocketListener.bindPaused(
@@ -93,9 +93,9 @@ public final class KafkaListener implements AutoCloseable {
                 }
               });
       bound.set(listener);
-      return new KafkaListener(config, listener, limits, acceptGate);
+      return new KafkaListener(config, listener, connectionQuotas, acceptGate);
     } catch (IOException e) {
-      limits.remove(acceptGate);
+      connectionQuotas.remove(acceptGate);
       throw e;
     }
   }
@@ -112,12 +112,12 @@ public final class KafkaListener implements AutoCloseable {
       KafkaApiHandlerRegistry handlers,
       Codecs codecs,
       ListenerContext listenerContext) {
-    ConnectionQuotas limits = listenerContext.limits();
+    ConnectionQuotas connectionQuotas = listenerContext.connectionQuotas();
     if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
       channel.close(); // The connection was reset before it was accepted.
       return;
     }
-    String rejectionReason = limits.tryAcquire(remote.getAddress());
+    String rejectionReason = connectionQuotas.tryAcquire(remote.getAddress());
     if (rejectionReason != null) {
       log.warn(
           "Rejected connection listener={} peer={} reason={}",
@@ -127,7 +127,7 @@ public final class KafkaListener implements AutoCloseable {
       channel.close();
       return;
     }
-    channel.closeFuture().addListener(closed -> limits.release(remote.getAddress()));
+    channel.closeFuture().addListener(closed -> connectionQuotas.release(remote.getAddress()));
     long throttleMs = listenerContext.quotas().recordConnection(remote.getAddress());
     if (throttleMs > 0) {
       // Delay the close, or the client would only reconnect sooner (KIP-612).
@@ -148,9 +148,9 @@ public final class KafkaListener implements AutoCloseable {
     } else {
       TcpCorkHandler.install(channel);
     }
-    InboundBackpressureHandler gate =
+    InboundBackpressureHandler backpressure =
         new InboundBackpressureHandler(channel, RequestBoundaryFinder.lengthPrefixed(1));
-    gate.install(authConfig.tls() != null);
+    backpressure.install(authConfig.tls() != null);
     channel
         .pipeline()
         .addLast(
@@ -159,7 +159,12 @@ public final class KafkaListener implements AutoCloseable {
                 listenerContext.partialFrames()),
             new KafkaFrameEncoder(authConfig.tls() != null),
             new KafkaConnection(
-                handlers, codecs, authenticator, gate, channel.eventLoop(), listenerContext));
+                handlers,
+                codecs,
+                authenticator,
+                backpressure,
+                channel.eventLoop(),
+                listenerContext));
   }
 
   /** Starts accepting connections, including those in the backlog. Later calls have no effect. */
@@ -186,14 +191,14 @@ public final class KafkaListener implements AutoCloseable {
 
   /** Stops accepting connections but keeps serving the existing ones. */
   public void stopListening() {
-    limits.remove(acceptGate);
+    connectionQuotas.remove(acceptGate);
     listener.stopListening();
   }
 
   /** Stops accepting connections and closes the existing ones. */
   @Override
   public void close() {
-    limits.remove(acceptGate);
+    connectionQuotas.remove(acceptGate);
     listener.close();
   }
 }

@@ -57,11 +57,12 @@ final class LargeMessageMemoryLimiter {
       BiFunction<ByteBufAllocator, Integer, OutboundFrame> encoder,
       KafkaRequestResourceLimits limits)
       throws RequestLimitExceededException {
-    long held = responseBuffers.metric().usedDirectMemory();
+    long heldBytes = responseBuffers.metric().usedDirectMemory();
     int maxBytes =
-        held == 0
+        heldBytes == 0
             ? limits.maxResponseBytes()
-            : (int) Math.max(0, Math.min(limits.maxResponseBytes(), limits.maxHeldBytes() - held));
+            : (int)
+                Math.max(0, Math.min(limits.maxResponseBytes(), limits.maxHeldBytes() - heldBytes));
     try {
       return encoder.apply(responseBuffers, maxBytes);
     } catch (MessageLimitExceededException e) {

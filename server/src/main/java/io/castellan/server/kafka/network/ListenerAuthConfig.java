@@ -27,8 +27,8 @@ public record ListenerAuthConfig(
       new ListenerAuthConfig(null, SslPrincipalMapper.parse("DEFAULT"), null);
 
   /** Returns a copy with a different TLS config. */
-  public ListenerAuthConfig withTls(ListenerTlsMode other) {
-    return new ListenerAuthConfig(other, principalMapper, sasl);
+  public ListenerAuthConfig withTls(ListenerTlsMode newTls) {
+    return new ListenerAuthConfig(newTls, principalMapper, sasl);
   }
 
   /** Returns a TLS handshake callback that sets the principal from the client's certificate. */

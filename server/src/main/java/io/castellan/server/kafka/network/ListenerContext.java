@@ -6,16 +6,16 @@ import io.castellan.server.kafka.quota.ClientQuotaManager;
 /**
  * State shared by the connections of all listeners.
  *
- * @param limits limits the number of connections
- * @param budget limits queued Produce requests
+ * @param connectionQuotas limits the number of connections
+ * @param produceLimiter limits queued Produce requests
  * @param partialFrames limits the memory of partially received requests
  * @param clients counts connections by client software
  * @param advertisedChecker detects unreachable advertised listeners
  * @param startupGate delays client requests until the broker is ready
  */
 public record ListenerContext(
-    ConnectionQuotas limits,
-    QueuedProduceRequestLimiter budget,
+    ConnectionQuotas connectionQuotas,
+    QueuedProduceRequestLimiter produceLimiter,
     UnfinishedFrames partialFrames,
     ClientConnectionCounts clients,
     AdvertisedListenerChecker advertisedChecker,
@@ -32,10 +32,12 @@ public record ListenerContext(
 
   /** Returns a context with these limits and no ACLs or client quotas. */
   public static ListenerContext of(
-      ConnectionQuotas limits, QueuedProduceRequestLimiter budget, UnfinishedFrames partialFrames) {
+      ConnectionQuotas connectionQuotas,
+      QueuedProduceRequestLimiter produceLimiter,
+      UnfinishedFrames partialFrames) {
     return new ListenerContext(
-        limits,
-        budget,
+        connectionQuotas,
+        produceLimiter,
         partialFrames,
         new ClientConnectionCounts(),
         new AdvertisedListenerChecker(),

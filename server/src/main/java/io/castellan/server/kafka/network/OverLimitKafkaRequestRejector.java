@@ -32,7 +32,7 @@ final class OverLimitKafkaRequestRejector {
       RequestLimitExceededException cause,
       Codec<R> codec,
       ByteBufAllocator allocator,
-      ResponseSlot reply) {
+      ResponseSlot responseSlot) {
     R response =
         cause.isRetriable() || !context.authenticator().isComplete()
             ? null
@@ -43,10 +43,10 @@ final class OverLimitKafkaRequestRejector {
         cause.getMessage(),
         context);
     if (response == null) {
-      reply.close();
+      responseSlot.close();
       return true;
     }
-    reply.send(
+    responseSlot.send(
         OutboundFrame.response(
             allocator,
             context.api(),

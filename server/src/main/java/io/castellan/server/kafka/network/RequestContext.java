@@ -33,7 +33,7 @@ public final class RequestContext {
   private final LaneTaskBatcher taskBatcher;
   private final ByteBuf frame;
   private final int frameBytes;
-  private final @Nullable QueuedProduceRequestLimiter budget;
+  private final @Nullable QueuedProduceRequestLimiter produceLimiter;
   private final AtomicBoolean frameReleased = new AtomicBoolean();
   private volatile int throttleMs;
 
@@ -53,7 +53,7 @@ public final class RequestContext {
    * Creates the context of a request that was read from a connection.
    *
    * @param frame the request bytes; this context takes ownership of them
-   * @param budget the limiter that the frame counts against until it is released, or null
+   * @param produceLimiter the limiter that the frame counts against until it is released, or null
    */
   public RequestContext(
       RequestHeader header,
@@ -63,7 +63,7 @@ public final class RequestContext {
       ConnectionCloseHooks closeHooks,
       LaneTaskBatcher taskBatcher,
       ByteBuf frame,
-      @Nullable QueuedProduceRequestLimiter budget) {
+      @Nullable QueuedProduceRequestLimiter produceLimiter) {
     this.header = header;
     this.connection = authenticator.identity();
     this.authenticator = authenticator;
@@ -74,7 +74,7 @@ public final class RequestContext {
     this.taskBatcher = taskBatcher;
     this.frame = frame;
     this.frameBytes = frame.readableBytes();
-    this.budget = budget;
+    this.produceLimiter = produceLimiter;
   }
 
   /** Creates a context for a request that did not arrive in a frame. */
@@ -240,12 +240,12 @@ public final class RequestContext {
    *
    * @return the throttle time in milliseconds
    */
-  public int recordQuotaUsage(ClientQuotaType key, double amount) {
-    int waitMs = quotas.recordAndGetThrottleMs(key, principal().name(), clientId(), amount);
+  public int recordQuotaUsage(ClientQuotaType quotaType, double amount) {
+    int waitMs = quotas.recordAndGetThrottleMs(quotaType, principal().name(), clientId(), amount);
     if (waitMs > throttleMs) {
       // Keep the longest throttle time, because another thread may record usage for a different
       // quota.
-      throttledBy = key;
+      throttledBy = quotaType;
       throttleMs = waitMs;
     }
     return waitMs;
@@ -325,8 +325,8 @@ public final class RequestContext {
   public void releaseFrame() {
     if (frameReleased.compareAndSet(false, true)) {
       frame.release();
-      if (budget != null) {
-        budget.release(frameBytes);
+      if (produceLimiter != null) {
+        produceLimiter.release(frameBytes);
       }
       if (reservedAsLarge) {
         LargeMessageMemoryLimiter.INSTANCE.releaseRequest(decodedBytes);

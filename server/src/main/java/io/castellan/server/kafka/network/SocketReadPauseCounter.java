@@ -7,21 +7,21 @@ import io.castellan.server.net.ResponseQueue;
  * is left. Owned by the connection's event loop.
  */
 final class SocketReadPauseCounter {
-  private final ResponseQueue replies;
+  private final ResponseQueue responses;
   private int activePauses;
 
-  SocketReadPauseCounter(ResponseQueue replies) {
-    this.replies = replies;
+  SocketReadPauseCounter(ResponseQueue responses) {
+    this.responses = responses;
   }
 
   void pause() {
     activePauses++;
-    replies.pause(true);
+    responses.pause(true);
   }
 
   /** Ends one pause. Reading resumes if it was the last. */
   void resume() {
     activePauses--;
-    replies.pause(activePauses > 0);
+    responses.pause(activePauses > 0);
   }
 }

@@ -77,12 +77,12 @@ public final class DelayedFetchTrigger {
 
   /** Registers the fetch with its partitions, using one task per lane. */
   public void start() {
-    List<Watch> all = watches;
+    List<Watch> allWatches = watches;
     Set<Lane> lanes = new HashSet<>(4);
-    for (Watch watch : all) {
+    for (Watch watch : allWatches) {
       Lane lane = watch.partition().lane();
       if (lanes.add(lane)) {
-        Runnable registration = () -> register(lane, all);
+        Runnable registration = () -> register(lane, allWatches);
         if (watch.partition().canRunInline()) {
           lane.executeInline(registration);
         } else {
@@ -92,8 +92,8 @@ public final class DelayedFetchTrigger {
     }
   }
 
-  private void register(Lane lane, List<Watch> all) {
-    for (Watch watch : all) {
+  private void register(Lane lane, List<Watch> allWatches) {
+    for (Watch watch : allWatches) {
       if (watch.partition().lane() == lane && !isDone()) {
         watch.partition().addDelayedFetch(this, watch);
       }

@@ -26,7 +26,7 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
   private final StorageLane storage;
   private final int leader;
   private final int leaderEpoch;
-  private final FollowerFetchStateMachine sync;
+  private final FollowerFetchStateMachine stateMachine;
   private final PartitionReplicationStats stats;
   private final ReplicaFetcherService fetchers;
 
@@ -50,7 +50,7 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
     this.leaderEpoch = partitionState.leaderEpoch();
     this.stats = context.stats();
     this.fetchers = context.fetchers();
-    this.sync = new FollowerFetchStateMachine(fetchers.truncateOnFetch(), this);
+    this.stateMachine = new FollowerFetchStateMachine(fetchers.truncateOnFetch(), this);
   }
 
   /**
@@ -102,7 +102,7 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
   /** Performs any pending truncation and returns the next request to send to the leader. */
   ReplicaFetcherAction nextAction() {
     while (true) {
-      FollowerFetchStateMachine.Step step = sync.next();
+      FollowerFetchStateMachine.Step step = stateMachine.next();
       if (step instanceof FollowerFetchStateMachine.Truncate truncation) {
         truncate(truncation);
       } else if (step instanceof FollowerFetchStateMachine.TruncateFullyAndStartAt restart) {
@@ -117,7 +117,7 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
       } else {
         return new ReplicaFetcherAction.SendRequest(step, logStartOffset());
       }
-      sync.onTruncated();
+      stateMachine.onTruncated();
     }
   }
 
@@ -170,8 +170,8 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
       // already seen.
       log().updateHighWatermark(highWatermark);
     }
-    long start = Math.min(leaderLogStartOffset, highWatermark());
-    if (start > logStartOffset()) {
+    long newLogStartOffset = Math.min(leaderLogStartOffset, highWatermark());
+    if (newLogStartOffset > logStartOffset()) {
       partition
           .logger()
           .log(
@@ -182,14 +182,14 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
               "leader={} fromOffset={} untilOffset={}",
               leader,
               logStartOffset(),
-              start);
-      log().advanceLogStartOffset(start, nowMs());
+              newLogStartOffset);
+      log().advanceLogStartOffset(newLogStartOffset, nowMs());
     }
     return nextAction();
   }
 
   ReplicaFetcherAction onDiverging(LeaderEpochEndOffset end) {
-    if (!sync.onDiverging(end)) {
+    if (!stateMachine.onDiverging(end)) {
       logger.error(
           "Leader returned a diverging epoch that requires no truncation; will retry partition={}"
               + " leader={} divergingEpoch={} logEndOffset={}",
@@ -203,12 +203,14 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
   }
 
   ReplicaFetcherAction onEpochEnd(LeaderEpochEndOffset end) {
-    sync.onEpochEnd(end);
+    stateMachine.onEpochEnd(end);
     return nextAction();
   }
 
   ReplicaFetcherAction onOutOfRange(long leaderLogStartOffset, long leaderLogEndOffset) {
-    return sync.onOutOfRange(leaderLogStartOffset, leaderLogEndOffset) ? nextAction() : BACK_OFF;
+    return stateMachine.onOutOfRange(leaderLogStartOffset, leaderLogEndOffset)
+        ? nextAction()
+        : BACK_OFF;
   }
 
   private PartitionLog log() {

@@ -144,10 +144,10 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
   /**
    * Queues a client's append. Runs on the connection's event loop.
    *
-   * @param burst the requests from the same socket read, which are passed to the lane together
+   * @param batcher the requests from the same socket read, which are passed to the lane together
    */
-  public void append(PartitionAppendRequest append, LaneTaskBatcher burst) {
-    burst.execute(partition.lane(), () -> partition.onAppend(append), canAppendInline(append));
+  public void append(PartitionAppendRequest append, LaneTaskBatcher batcher) {
+    batcher.execute(partition.lane(), () -> partition.onAppend(append), canAppendInline(append));
   }
 
   /**

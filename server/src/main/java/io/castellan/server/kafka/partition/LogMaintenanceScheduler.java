@@ -255,16 +255,16 @@ public final class LogMaintenanceScheduler {
               try {
                 pending.verifyNextChunk();
                 partition.lane().execute(() -> verify(entry, next));
-              } catch (StorageException failed) {
+              } catch (StorageException failure) {
                 LOG.warn(
                     "Background check of the record batches that were unflushed at the last"
                         + " shutdown failed; they will be checked when they are first read"
                         + " partition={} reason={}",
                     partition.topicPartition(),
-                    failed.getMessage());
+                    failure.getMessage());
                 partition.onReadFailure();
                 partition.lane().execute(next);
-                if (failed.isRetriable()) {
+                if (failure.isRetriable()) {
                   Lane owner = partition.lane();
                   owner.execute(
                       () -> owner.schedule(VERIFY_RETRY_MS, () -> verify(entry, () -> {})));
@@ -335,8 +335,8 @@ public final class LogMaintenanceScheduler {
    */
   private static void writeSomeRecoveryMarks(
       Lane lane, Iterator<StorageLane.HostedPartition> pending) {
-    int[] marked = {0};
-    while (marked[0] < MARKS_PER_TASK && pending.hasNext()) {
+    int[] marksWritten = {0};
+    while (marksWritten[0] < MARKS_PER_TASK && pending.hasNext()) {
       pending
           .next()
           .partition()
@@ -344,7 +344,7 @@ public final class LogMaintenanceScheduler {
               log -> {
                 // Skip a closed log, which was deleted after this task was scheduled.
                 if (!log.isClosed() && log.maybeWriteRecoveryMark(RECOVERY_MARK_INTERVAL_BYTES)) {
-                  marked[0]++;
+                  marksWritten[0]++;
                 }
               });
     }
@@ -362,15 +362,15 @@ public final class LogMaintenanceScheduler {
   /**
    * Runs a flush task on the calling thread and reports the result on the partition's lane.
    *
-   * @param from the log that created the task; the result is ignored if a move has since replaced
-   *     that log
+   * @param sourceLog the log that created the task; the result is ignored if a move has since
+   *     replaced that log
    */
-  public static void flush(Partition partition, PartitionLog from, SegmentFlushTask task) {
-    StorageException[] failed = new StorageException[1];
+  public static void flush(Partition partition, PartitionLog sourceLog, SegmentFlushTask task) {
+    StorageException[] failure = new StorageException[1];
     try {
       task.run();
     } catch (StorageException e) {
-      failed[0] = e;
+      failure[0] = e;
     }
     partition
         .lane()
@@ -378,14 +378,14 @@ public final class LogMaintenanceScheduler {
             () ->
                 partition.runMaintenance(
                     log -> {
-                      if (log != from) {
+                      if (log != sourceLog) {
                         return;
                       }
                       log.onFlushed(task);
                       // Ignore the failure if the log is closed, because it was deleted during the
                       // flush.
-                      if (failed[0] != null && !log.isClosed()) {
-                        throw failed[0];
+                      if (failure[0] != null && !log.isClosed()) {
+                        throw failure[0];
                       }
                       if (!task.isDone()) {
                         // A segment file is missing and may have been deleted externally.

@@ -186,11 +186,11 @@ public final class LogManager implements AutoCloseable {
    * outlive its topic.
    */
   void deleteFutureLog(StorageLane owner, TopicPartition topicPartition) {
-    LogDirectories.FutureLogLocation pending = directories.takeFutureLog(topicPartition);
-    if (pending != null && !directories.isOffline(pending.directory())) {
-      pending
+    LogDirectories.FutureLogLocation futureLog = directories.takeFutureLog(topicPartition);
+    if (futureLog != null && !directories.isOffline(futureLog.directory())) {
+      futureLog
           .directory()
-          .deleteFuture(topicPartition, pending.path(), owner.deletions(), clock.wallClockMs());
+          .deleteFuture(topicPartition, futureLog.path(), owner.deletions(), clock.wallClockMs());
     }
   }
 
@@ -296,8 +296,8 @@ public final class LogManager implements AutoCloseable {
    */
   @Override
   public void close() {
-    Map<LogDirectory, List<LogCheckpointOffsets>> closed = new ConcurrentHashMap<>();
-    directories.online().forEach(directory -> closed.put(directory, new ArrayList<>()));
+    Map<LogDirectory, List<LogCheckpointOffsets>> offsetsByDirectory = new ConcurrentHashMap<>();
+    directories.online().forEach(directory -> offsetsByDirectory.put(directory, new ArrayList<>()));
     CountDownLatch pending = new CountDownLatch(storageLanes.size());
     for (StorageLane owner : storageLanes.values()) {
       owner
@@ -307,7 +307,7 @@ public final class LogManager implements AutoCloseable {
                 try {
                   owner.closeLogs(
                       (directory, offsets) ->
-                          closed.computeIfPresent(
+                          offsetsByDirectory.computeIfPresent(
                               directory,
                               (key, list) -> {
                                 list.add(offsets);
@@ -333,7 +333,7 @@ public final class LogManager implements AutoCloseable {
     } finally {
       lanes.close();
     }
-    closed.forEach(this::checkpointAndMarkClean);
+    offsetsByDirectory.forEach(this::checkpointAndMarkClean);
   }
 
   /**

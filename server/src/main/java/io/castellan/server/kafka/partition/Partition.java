@@ -54,7 +54,7 @@ public final class Partition {
   private final ReplicaDataLossHandler dataLossHandler;
   private final DelayedFetchQueue delayedFetches = new DelayedFetchQueue();
   private final DelayedDeleteRecords delayedDeleteRecords = new DelayedDeleteRecords(this);
-  private final HostedPartitionHandle proxy;
+  private final HostedPartitionHandle handle;
 
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
   private volatile TopicConfig config;
@@ -111,7 +111,7 @@ public final class Partition {
     this.diskSpace = logManager.diskSpace(directory);
     this.context = context;
     this.delayedProduces = new DelayedProduceQueue(lane);
-    this.proxy = new HostedPartitionHandle(this);
+    this.handle = new HostedPartitionHandle(this);
   }
 
   public TopicPartition topicPartition() {
@@ -122,8 +122,8 @@ public final class Partition {
     return lane;
   }
 
-  HostedPartitionHandle proxy() {
-    return proxy;
+  HostedPartitionHandle handle() {
+    return handle;
   }
 
   /** Returns the log. Except for its thread-safe methods, it may be used only on the lane. */
@@ -149,19 +149,19 @@ public final class Partition {
    * @param directory the log directory that holds the new log
    * @return the previous log
    */
-  PartitionLog replaceLog(PartitionLog next, LogDirectory directory) {
+  PartitionLog replaceLog(PartitionLog newLog, LogDirectory directory) {
     lane.assertOwner();
     commitAppends();
     PartitionLog previous = partitionLog;
     if (role.isLeader()) {
-      next.becomeLeader(role.leaderEpoch());
+      newLog.becomeLeader(role.leaderEpoch());
     }
-    next.updateConfig(config);
-    next.updateHighWatermark(previous.highWatermark());
+    newLog.updateConfig(config);
+    newLog.updateHighWatermark(previous.highWatermark());
     diskSpace = logManager.diskSpace(directory);
     logDirectory = directory.path();
-    partitionLog = next;
-    previous.replacedBy(next);
+    partitionLog = newLog;
+    previous.replacedBy(newLog);
     delayedFetches.parkedFollowers().onIsrChanged(isrManager);
     delayedFetches.wakeAll(); // delayed fetches must read from the new log
     return previous;
@@ -250,13 +250,13 @@ public final class Partition {
   void applyLeaderAndIsr(LeaderAndIsrState partitionState, TopicConfig config) {
     commitAppends(); // staged appends complete under the role that accepted them
     onConfig(config);
-    PartitionRole next = PartitionRole.of(partitionState, brokerId);
-    if (next.isLeader()) {
+    PartitionRole newRole = PartitionRole.of(partitionState, brokerId);
+    if (newRole.isLeader()) {
       makeLeader(partitionState);
-      role = next;
+      role = newRole;
       advanceHighWatermark();
     } else {
-      role = next;
+      role = newRole;
       failDelayedOperations(ErrorCode.NOT_LEADER_OR_FOLLOWER);
       makeFollower(partitionState);
     }
@@ -595,12 +595,12 @@ public final class Partition {
     IsrManager manager = isrManager;
     long end = partitionLog.logEndOffset();
     int effectiveMinIsr = role.effectiveMinIsr(partitionLog.config().minInsyncReplicas());
-    long next =
+    long newHighWatermark =
         manager == null
             ? end
             : manager.highWatermark(partitionLog.highWatermark(), end, effectiveMinIsr);
-    if (next > partitionLog.highWatermark()) {
-      partitionLog.updateHighWatermark(next);
+    if (newHighWatermark > partitionLog.highWatermark()) {
+      partitionLog.updateHighWatermark(newHighWatermark);
       // Count all appended bytes, although only some may be readable. A fetch that is woken too
       // early reads again and keeps waiting.
       readableBytes = appendedBytes;

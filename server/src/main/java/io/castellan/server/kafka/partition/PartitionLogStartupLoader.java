@@ -72,7 +72,7 @@ final class PartitionLogStartupLoader {
     List<LaneGroup> groups = new ArrayList<>();
     int total = 0;
     CountDownLatch finished;
-    List<Runnable> starts = new ArrayList<>();
+    List<Runnable> startTasks = new ArrayList<>();
     List<LogDirectory> online = directories.online();
     finished = new CountDownLatch(online.size() * threadsPerDirectory);
     for (LogDirectory directory : online) {
@@ -97,7 +97,7 @@ final class PartitionLogStartupLoader {
           .all()
           .forEach(
               lane ->
-                  starts.add(
+                  startTasks.add(
                       () ->
                           lane.execute(
                               () -> {
@@ -108,7 +108,7 @@ final class PartitionLogStartupLoader {
                                 }
                               })));
     }
-    starts.forEach(Runnable::run);
+    startTasks.forEach(Runnable::run);
     groups.forEach(LaneGroup::start);
     await(finished, total, startedMs);
     groups.forEach(LaneGroup::close);

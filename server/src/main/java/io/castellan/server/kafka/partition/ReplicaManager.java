@@ -67,7 +67,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private final Clock clock;
   private final MissingReplicaLogGuard lostLogGuard;
   private final LogManager logManager;
-  private final HostedPartitionRegistry table;
+  private final HostedPartitionRegistry registry;
   private final Listener listener;
   private final Runnable requestLeaderAndIsr;
   private final PartitionReplicationContext replicationContext;
@@ -79,13 +79,13 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private ReplicaManager(
       Config managerConfig,
       LogManager logManager,
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       PartitionReplicationContext replicationContext,
       Listener listener,
       Runnable requestLeaderAndIsr) {
     this.managerConfig = managerConfig;
     this.logManager = logManager;
-    this.table = table;
+    this.registry = registry;
     this.replicationContext = replicationContext;
     this.listener = listener;
     this.requestLeaderAndIsr = requestLeaderAndIsr;
@@ -100,7 +100,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    * until the controller assigns it a role. If this throws, nothing has started and {@code
    * logManager} must not be closed, since that would mark the directories as cleanly shut down.
    *
-   * @param table an empty registry, which receives the partitions that are served
+   * @param registry an empty registry, which receives the partitions that are served
    * @param requestLeaderAndIsr asks the controller to resend this broker's partition states, as is
    *     needed after a replica goes offline, a deletion fails, or a log that failed on a full disk
    *     is created; called on any lane
@@ -108,13 +108,13 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   public static ReplicaManager open(
       Config managerConfig,
       LogManager logManager,
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       PartitionReplicationContext replicationContext,
       Listener listener,
       Runnable requestLeaderAndIsr) {
     ReplicaManager replicaManager =
         new ReplicaManager(
-            managerConfig, logManager, table, replicationContext, listener, requestLeaderAndIsr);
+            managerConfig, logManager, registry, replicationContext, listener, requestLeaderAndIsr);
     replicaManager.recoverLogs();
     logManager.start(managerConfig.defaults().fileDeleteDelayMs());
     return replicaManager;
@@ -184,8 +184,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   /** Returns the registry of the partitions that this broker serves. */
-  public HostedPartitionRegistry table() {
-    return table;
+  public HostedPartitionRegistry registry() {
+    return registry;
   }
 
   private Partition newPartition(LogDirectory directory, PartitionLog partitionLog) {
@@ -234,7 +234,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     if (stopsInFlight.get() > 0) {
       return false; // a queued StopReplica may remove the role before this state is applied
     }
-    HostedPartitionHandle served = table.find(partitionState.topicPartition());
+    HostedPartitionHandle served = registry.find(partitionState.topicPartition());
     LogDirectory currentDirectory = directories.directoryOf(partitionState.topicPartition());
     return served != null
         && currentDirectory != null
@@ -279,11 +279,11 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         return ErrorCode.KAFKA_STORAGE_ERROR;
       }
       if (partitionState.leaderEpoch() <= partition.role().leaderEpoch()) {
-        table.put(partition.proxy(), partitionState.topicId());
+        registry.put(partition.handle(), partitionState.topicId());
         return ErrorCode.STALE_CONTROLLER_EPOCH;
       }
       partition.applyLeaderAndIsr(partitionState, config);
-      table.put(partition.proxy(), partitionState.topicId());
+      registry.put(partition.handle(), partitionState.topicId());
       listener.onRoleChanged(partition);
       owner.stateChangeLogger().logRoleChange(partition);
       return ErrorCode.NONE;
@@ -325,13 +325,13 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     // The partition already has a directory if its log exists but is corrupt, or if a full disk
     // prevented opening it.
     LogDirectory currentDirectory = directories.directoryOf(topicPartition);
-    String cause = corruptLogs.getOrDefault(topicPartition, "");
-    if (cause.isEmpty() && currentDirectory == null) {
-      cause =
+    String reason = corruptLogs.getOrDefault(topicPartition, "");
+    if (reason.isEmpty() && currentDirectory == null) {
+      reason =
           lostLogGuard.reasonNotToCreate(
               partitionState, managerConfig.brokerId(), replicationContext.stats());
     }
-    if (!cause.isEmpty()) {
+    if (!reason.isEmpty()) {
       owner
           .logger()
           .log(
@@ -342,7 +342,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
               "Cannot serve the partition; this broker's replica stays offline",
               topicPartition,
               "reason={}",
-              cause);
+              reason);
       return null;
     }
     LogDirectory directory =
@@ -396,9 +396,9 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       StorageLane owner, StorageLane.HostedPartition hosted, LeaderAndIsrState partitionState) {
     Partition partition = hosted.partition();
     TopicPartition topicPartition = partition.topicPartition();
-    boolean follows =
+    boolean followsAnother =
         partitionState.leader() >= 0 && partitionState.leader() != managerConfig.brokerId();
-    if (table.find(topicPartition) != null || !(partitionState.isNew() || follows)) {
+    if (registry.find(topicPartition) != null || !(partitionState.isNew() || followsAnother)) {
       owner
           .logger()
           .log(
@@ -475,7 +475,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         if (leaderEpoch >= 0 && leaderEpoch < partition.role().leaderEpoch()) {
           return ErrorCode.FENCED_LEADER_EPOCH;
         }
-        table.remove(topicPartition);
+        registry.remove(topicPartition);
         partition.onStop();
         if (delete) {
           listener.onDeleted(topicPartition);
@@ -524,7 +524,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   @Override
   public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
     TopicConfig config = managerConfig.topicConfig().apply(topic, topicConfig);
-    for (HostedPartitionHandle partition : table.ofTopic(topic)) {
+    for (HostedPartitionHandle partition : registry.ofTopic(topic)) {
       partition.updateConfig(config);
     }
   }

@@ -37,10 +37,14 @@ public final class ClientQuotaManager {
      * @param throttleMs the most recent throttle time
      */
     void accept(
-        ClientQuotaType key, QuotaEntity entity, double perSecond, double tokens, long throttleMs);
+        ClientQuotaType quotaType,
+        QuotaEntity entity,
+        double perSecond,
+        double tokens,
+        long throttleMs);
   }
 
-  private record SensorKey(ClientQuotaType key, QuotaEntity entity) {
+  private record SensorKey(ClientQuotaType quotaType, QuotaEntity entity) {
     int bytes() {
       String client = entity.client();
       return SENSOR_BYTES + (client == null ? 0 : 2 * client.length());
@@ -68,7 +72,7 @@ public final class ClientQuotaManager {
   private final ConcurrentHashMap<ClientQuotaType, Integer> throttledConnections =
       new ConcurrentHashMap<>();
   private final WindowedRate exemptRate;
-  private volatile ClientQuotaSnapshot rules;
+  private volatile ClientQuotaSnapshot snapshot;
   private volatile Map<InetAddress, String> hosts = Map.of();
   private volatile long lastEvictionMs;
 
@@ -92,7 +96,7 @@ public final class ClientQuotaManager {
       Config config, Map<ClientQuotaType, Double> defaultQuotas, Clock clock, long maxBytes) {
     this.maxBytes = maxBytes;
     this.defaultQuotas = Map.copyOf(defaultQuotas);
-    this.rules = ClientQuotaSnapshot.NONE.withDefaults(defaultQuotas);
+    this.snapshot = ClientQuotaSnapshot.NONE.withDefaults(defaultQuotas);
     this.config = config;
     this.clock = clock;
     this.exemptRate = new WindowedRate(config.windows, config.windowMs, clock.monotonicMs());
@@ -105,23 +109,23 @@ public final class ClientQuotaManager {
 
   /** Replaces the quotas from the cluster config. */
   public void update(ClientQuotaSnapshot clusterQuotas) {
-    ClientQuotaSnapshot changed = clusterQuotas.withDefaults(defaultQuotas);
-    rules = changed;
-    removeSensorsIf((sensorKey, sensor) -> !changed.hasQuota(sensorKey.key));
+    ClientQuotaSnapshot updated = clusterQuotas.withDefaults(defaultQuotas);
+    snapshot = updated;
+    removeSensorsIf((sensorKey, sensor) -> !updated.hasQuota(sensorKey.quotaType));
   }
 
   /**
    * Sets the resolved addresses of the hosts that have quotas by name.
    *
-   * @param known the host names by address
+   * @param resolvedHosts the host names by address
    */
-  public void setResolvedHosts(Map<InetAddress, String> known) {
-    hosts = known;
+  public void setResolvedHosts(Map<InetAddress, String> resolvedHosts) {
+    hosts = resolvedHosts;
   }
 
   /** Returns whether any entity has a quota of this type. */
-  public boolean hasQuota(ClientQuotaType key) {
-    return rules.hasQuota(key);
+  public boolean hasQuota(ClientQuotaType quotaType) {
+    return snapshot.hasQuota(quotaType);
   }
 
   /**
@@ -133,46 +137,49 @@ public final class ClientQuotaManager {
    * @return the throttle time in milliseconds
    */
   public int recordAndGetThrottleMs(
-      ClientQuotaType key, String user, String client, double amount) {
-    ClientQuotaSnapshot current = rules;
-    ResolvedQuota limit = current.hasQuota(key) ? current.find(key, user, client) : null;
-    if (limit == null) {
+      ClientQuotaType quotaType, String user, String client, double amount) {
+    ClientQuotaSnapshot current = snapshot;
+    ResolvedQuota quota =
+        current.hasQuota(quotaType) ? current.find(quotaType, user, client) : null;
+    if (quota == null) {
       return 0;
     }
     long nowMs = clock.monotonicMs();
-    QuotaSensor sensor = sensorFor(key, limit, nowMs);
+    QuotaSensor sensor = sensorFor(quotaType, quota, nowMs);
     long waitMs =
         amount == 0
-            ? sensor.throttleTimeMs(limit.limit(), nowMs)
-            : sensor.recordUsage(amount, limit.limit(), nowMs);
+            ? sensor.throttleTimeMs(quota.limit(), nowMs)
+            : sensor.recordUsage(amount, quota.limit(), nowMs);
     if (waitMs <= 0) {
       return 0;
     }
     // As in Apache Kafka, request time throttling is capped at one window.
-    long boundMs = key == ClientQuotaType.REQUEST_PERCENTAGE ? config.windowMs : Integer.MAX_VALUE;
+    long boundMs =
+        quotaType == ClientQuotaType.REQUEST_PERCENTAGE ? config.windowMs : Integer.MAX_VALUE;
     long throttleMs = Math.min(waitMs, boundMs);
     sensor.onThrottled(throttleMs);
     return (int) throttleMs;
   }
 
   /** Reverts usage that was recorded but did not happen. */
-  public void unrecord(ClientQuotaType key, String user, String client, double amount) {
-    ResolvedQuota limit = rules.find(key, user, client);
-    if (limit != null) {
+  public void unrecord(ClientQuotaType quotaType, String user, String client, double amount) {
+    ResolvedQuota quota = snapshot.find(quotaType, user, client);
+    if (quota != null) {
       long nowMs = clock.monotonicMs();
-      sensorFor(key, limit, nowMs).unrecord(amount, nowMs);
+      sensorFor(quotaType, quota, nowMs).unrecord(amount, nowMs);
     }
   }
 
   /**
    * Returns the largest amount that a client can use at once; any more is certain to be throttled.
    */
-  public long maxBurst(ClientQuotaType key, String user, String client) {
-    ClientQuotaSnapshot current = rules;
-    ResolvedQuota limit = current.hasQuota(key) ? current.find(key, user, client) : null;
-    return limit == null
+  public long maxBurst(ClientQuotaType quotaType, String user, String client) {
+    ClientQuotaSnapshot current = snapshot;
+    ResolvedQuota quota =
+        current.hasQuota(quotaType) ? current.find(quotaType, user, client) : null;
+    return quota == null
         ? Long.MAX_VALUE
-        : (long) (limit.limit() * (config.windows - 1) * config.windowMs / 1000);
+        : (long) (quota.limit() * (config.windows - 1) * config.windowMs / 1000);
   }
 
   /**
@@ -182,16 +189,16 @@ public final class ClientQuotaManager {
    *     closed, in which case it is not counted
    */
   public long recordConnection(InetAddress address) {
-    ClientQuotaSnapshot current = rules;
-    ClientQuotaType key = ClientQuotaType.CONNECTION_CREATION_RATE;
-    ResolvedQuota limit =
-        current.hasQuota(key) ? current.findForAddress(address, hosts.get(address)) : null;
-    if (limit == null) {
+    ClientQuotaSnapshot current = snapshot;
+    ClientQuotaType quotaType = ClientQuotaType.CONNECTION_CREATION_RATE;
+    ResolvedQuota quota =
+        current.hasQuota(quotaType) ? current.findForAddress(address, hosts.get(address)) : null;
+    if (quota == null) {
       return 0;
     }
     long nowMs = clock.monotonicMs();
-    QuotaSensor sensor = sensorFor(key, limit, nowMs);
-    long waitMs = sensor.recordUsage(1, limit.limit(), nowMs);
+    QuotaSensor sensor = sensorFor(quotaType, quota, nowMs);
+    long waitMs = sensor.recordUsage(1, quota.limit(), nowMs);
     if (waitMs > 0) {
       sensor.unrecord(1, nowMs);
       sensor.onThrottled(waitMs);
@@ -205,7 +212,7 @@ public final class ClientQuotaManager {
     sensors.forEach(
         (sensorKey, sensor) ->
             visitor.accept(
-                sensorKey.key,
+                sensorKey.quotaType,
                 sensorKey.entity,
                 sensor.perSecond(nowMs),
                 sensor.tokens(nowMs),
@@ -216,13 +223,13 @@ public final class ClientQuotaManager {
    * Adjusts the number of throttled connections: {@code delta} is 1 when throttling starts and -1
    * when it ends.
    */
-  public void updateThrottledCount(ClientQuotaType key, int delta) {
-    throttledConnections.merge(key, delta, Integer::sum);
+  public void updateThrottledCount(ClientQuotaType quotaType, int delta) {
+    throttledConnections.merge(quotaType, delta, Integer::sum);
   }
 
   /** Returns the number of connections currently throttled by this quota type. */
-  public int throttledCount(ClientQuotaType key) {
-    return throttledConnections.getOrDefault(key, 0);
+  public int throttledCount(ClientQuotaType quotaType) {
+    return throttledConnections.getOrDefault(quotaType, 0);
   }
 
   /** Records request time used by other brokers, which is exempt from quotas. */
@@ -238,25 +245,25 @@ public final class ClientQuotaManager {
     return exemptRate.perSecond(clock.monotonicMs());
   }
 
-  private QuotaSensor sensorFor(ClientQuotaType key, ResolvedQuota limit, long nowMs) {
-    SensorKey sensorKey = new SensorKey(key, limit.entity());
-    @Nullable QuotaSensor known = sensors.get(sensorKey);
-    if (known != null) {
-      return known;
+  private QuotaSensor sensorFor(ClientQuotaType quotaType, ResolvedQuota quota, long nowMs) {
+    SensorKey sensorKey = new SensorKey(quotaType, quota.entity());
+    @Nullable QuotaSensor existing = sensors.get(sensorKey);
+    if (existing != null) {
+      return existing;
     }
     if ((sensors.size() >= EVICTION_THRESHOLD || bytes.get() >= maxBytes)
         && nowMs - lastEvictionMs >= config.windowMs) {
       lastEvictionMs = nowMs;
       evictIdleSensors(nowMs);
     }
-    boolean shared = bytes.get() >= maxBytes && limit.entity().client() != null;
+    boolean shared = bytes.get() >= maxBytes && quota.entity().client() != null;
     return sensors.computeIfAbsent(
         shared
-            ? new SensorKey(key, QuotaEntity.of(limit.entity().user(), OTHER_CLIENTS))
+            ? new SensorKey(quotaType, QuotaEntity.of(quota.entity().user(), OTHER_CLIENTS))
             : sensorKey,
         added -> {
           bytes.addAndGet(added.bytes());
-          return newSensor(key, limit.limit(), nowMs);
+          return newSensor(quotaType, quota.limit(), nowMs);
         });
   }
 
@@ -269,12 +276,12 @@ public final class ClientQuotaManager {
         });
   }
 
-  private QuotaSensor newSensor(ClientQuotaType key, double limit, long nowMs) {
+  private QuotaSensor newSensor(ClientQuotaType quotaType, double limit, long nowMs) {
     double burstSeconds = config.mutationWindows * config.mutationWindowMs / 1000.0;
     return new QuotaSensor(
         new WindowedRate(config.windows, config.windowMs, nowMs),
         new TokenBucket(burstSeconds, limit, nowMs),
-        key == ClientQuotaType.CONTROLLER_MUTATION_RATE,
+        quotaType == ClientQuotaType.CONTROLLER_MUTATION_RATE,
         nowMs);
   }
 

@@ -63,10 +63,10 @@ public final class ClientQuotaSnapshot {
     Map<ClientQuotaType, Double> found = new EnumMap<>(ClientQuotaType.class);
     config.forEach(
         (name, text) -> {
-          ClientQuotaType key = ClientQuotaType.fromConfigKey(name);
-          if (key != null && key.isIpQuota() == (entity.address() != null)) {
+          ClientQuotaType quotaType = ClientQuotaType.fromConfigKey(name);
+          if (quotaType != null && quotaType.isIpQuota() == (entity.address() != null)) {
             try {
-              found.put(key, Double.valueOf(text.strip()));
+              found.put(quotaType, Double.valueOf(text.strip()));
             } catch (NumberFormatException invalid) {
               // Ignore a value that is not a number.
             }
@@ -89,8 +89,8 @@ public final class ClientQuotaSnapshot {
   }
 
   /** Returns whether any entity has a quota of this type. */
-  public boolean hasQuota(ClientQuotaType key) {
-    return configuredTypes.contains(key);
+  public boolean hasQuota(ClientQuotaType quotaType) {
+    return configuredTypes.contains(quotaType);
   }
 
   /** Returns all quotas by entity. */
@@ -104,20 +104,24 @@ public final class ClientQuotaSnapshot {
    * @param user the authenticated principal's name
    * @param client the client ID
    */
-  public @Nullable ResolvedQuota find(ClientQuotaType key, String user, String client) {
+  public @Nullable ResolvedQuota find(ClientQuotaType quotaType, String user, String client) {
     String any = QuotaEntity.DEFAULT;
     QuotaEntity both = QuotaEntity.of(user, client);
-    ResolvedQuota found = lookup(key, both, both);
-    found = found != null ? found : lookup(key, QuotaEntity.of(user, any), both);
+    ResolvedQuota found = lookup(quotaType, both, both);
+    found = found != null ? found : lookup(quotaType, QuotaEntity.of(user, any), both);
     found =
-        found != null ? found : lookup(key, QuotaEntity.of(user, null), QuotaEntity.of(user, null));
-    found = found != null ? found : lookup(key, QuotaEntity.of(any, client), both);
-    found = found != null ? found : lookup(key, QuotaEntity.of(any, any), both);
+        found != null
+            ? found
+            : lookup(quotaType, QuotaEntity.of(user, null), QuotaEntity.of(user, null));
+    found = found != null ? found : lookup(quotaType, QuotaEntity.of(any, client), both);
+    found = found != null ? found : lookup(quotaType, QuotaEntity.of(any, any), both);
     found =
-        found != null ? found : lookup(key, QuotaEntity.of(any, null), QuotaEntity.of(user, null));
+        found != null
+            ? found
+            : lookup(quotaType, QuotaEntity.of(any, null), QuotaEntity.of(user, null));
     QuotaEntity clientOnly = QuotaEntity.of(null, client);
-    found = found != null ? found : lookup(key, clientOnly, clientOnly);
-    return found != null ? found : lookup(key, QuotaEntity.of(null, any), clientOnly);
+    found = found != null ? found : lookup(quotaType, clientOnly, clientOnly);
+    return found != null ? found : lookup(quotaType, QuotaEntity.of(null, any), clientOnly);
   }
 
   /** Returns the host names that have quotas and must be resolved through DNS. */
@@ -158,8 +162,8 @@ public final class ClientQuotaSnapshot {
   }
 
   private @Nullable ResolvedQuota lookup(
-      ClientQuotaType key, QuotaEntity configEntity, QuotaEntity entity) {
-    Double limit = limits.getOrDefault(configEntity, Map.of()).get(key);
+      ClientQuotaType quotaType, QuotaEntity configEntity, QuotaEntity entity) {
+    Double limit = limits.getOrDefault(configEntity, Map.of()).get(quotaType);
     return limit == null ? null : new ResolvedQuota(entity, limit);
   }
 }

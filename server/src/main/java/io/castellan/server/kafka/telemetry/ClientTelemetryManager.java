@@ -146,8 +146,8 @@ public final class ClientTelemetryManager {
     ClientSubscription[] result = new ClientSubscription[1];
     clients.compute(
         id,
-        (key, known) -> {
-          TelemetryClientState client = known == null ? new TelemetryClientState() : known;
+        (key, existing) -> {
+          TelemetryClientState client = existing == null ? new TelemetryClientState() : existing;
           refresh(client, id, attributes);
           client.lastSeenMs = nowMs;
           boolean tooEarly =
@@ -227,8 +227,8 @@ public final class ClientTelemetryManager {
     ErrorCode[] error = new ErrorCode[1];
     clients.compute(
         id,
-        (key, known) -> {
-          TelemetryClientState client = known == null ? new TelemetryClientState() : known;
+        (key, existing) -> {
+          TelemetryClientState client = existing == null ? new TelemetryClientState() : existing;
           refresh(client, id, attributes);
           client.lastSeenMs = nowMs;
           error[0] = validatePush(client, subscriptionId, codec, metrics, terminating, nowMs);

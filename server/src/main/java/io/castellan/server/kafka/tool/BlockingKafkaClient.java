@@ -35,7 +35,7 @@ final class BlockingKafkaClient implements AutoCloseable {
   private static final String JAAS_SECTION = "KafkaClient";
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
-  private final NettyTransport loops = NettyTransport.open("broker", 1);
+  private final NettyTransport baseTransport = NettyTransport.open("broker", 1);
   private final NettyTransport transport;
   private final Map<HostPort, InterBrokerClient> clients = new HashMap<>();
 
@@ -48,7 +48,8 @@ final class BlockingKafkaClient implements AutoCloseable {
   BlockingKafkaClient(KafkaClientSecurityConfig security) throws IOException {
     SaslClientLogin login = login(security);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
-    this.transport = loops.withSecurity(new InterBrokerChannelSecurity(tls, login, 0, codecs));
+    this.transport =
+        baseTransport.withSecurity(new InterBrokerChannelSecurity(tls, login, 0, codecs));
   }
 
   private static @Nullable SaslClientLogin login(KafkaClientSecurityConfig security)
@@ -130,6 +131,6 @@ final class BlockingKafkaClient implements AutoCloseable {
   @Override
   public void close() {
     clients.values().forEach(InterBrokerClient::close);
-    loops.close();
+    baseTransport.close();
   }
 }

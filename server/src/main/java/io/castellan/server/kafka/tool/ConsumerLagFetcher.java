@@ -179,9 +179,9 @@ final class ConsumerLagFetcher {
      * it.
      */
     private int shareOffsetsVersion(HostPort broker) throws IOException, InterruptedException {
-      Integer known = shareOffsetsVersions.get(broker);
-      if (known != null) {
-        return known;
+      Integer cachedVersion = shareOffsetsVersions.get(broker);
+      if (cachedVersion != null) {
+        return cachedVersion;
       }
       ApiVersions.Response response =
           client.send(
@@ -269,17 +269,19 @@ final class ConsumerLagFetcher {
     }
 
     private void readEndOffsets() throws IOException, InterruptedException {
-      Map<String, Set<Integer>> wanted = new TreeMap<>();
+      Map<String, Set<Integer>> partitionsByTopic = new TreeMap<>();
       for (Map<TopicPartition, Long> offsets : committed.values()) {
         for (TopicPartition entry : offsets.keySet()) {
-          wanted.computeIfAbsent(entry.topic(), topic -> new TreeSet<>()).add(entry.partition());
+          partitionsByTopic
+              .computeIfAbsent(entry.topic(), topic -> new TreeSet<>())
+              .add(entry.partition());
         }
       }
-      if (wanted.isEmpty()) {
+      if (partitionsByTopic.isEmpty()) {
         return;
       }
       Map<HostPort, Map<String, List<ListOffsets.Request.Partition>>> byLeader = new HashMap<>();
-      for (Metadata.Response.Topic topic : metadata(wanted.keySet()).topics()) {
+      for (Metadata.Response.Topic topic : metadata(partitionsByTopic.keySet()).topics()) {
         String name = String.valueOf(topic.name());
         ErrorCode error = ErrorCode.forCode(topic.errorCode());
         if (error != ErrorCode.NONE && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
@@ -287,7 +289,9 @@ final class ConsumerLagFetcher {
           recordError("topic " + name, error);
         }
         for (Metadata.Response.Partition partition : topic.partitions()) {
-          if (!wanted.getOrDefault(name, Set.of()).contains(partition.partitionIndex())) {
+          if (!partitionsByTopic
+              .getOrDefault(name, Set.of())
+              .contains(partition.partitionIndex())) {
             continue;
           }
           HostPort leader = known.get(partition.leaderId());

@@ -38,10 +38,10 @@ public final class ConsumerLagTool {
       return EXIT_USAGE;
     }
     try (BlockingKafkaClient client = new BlockingKafkaClient(options.security())) {
-      ConsumerLagFetcher collector = new ConsumerLagFetcher(client, options.servers());
+      ConsumerLagFetcher fetcher = new ConsumerLagFetcher(client, options.servers());
       return options.isWatchMode()
-          ? watch(collector, options, out)
-          : printOnce(collector, options, out, err);
+          ? watch(fetcher, options, out)
+          : printOnce(fetcher, options, out, err);
     } catch (IOException | ConfigException e) {
       err.println("castellan: " + e.getMessage());
       return EXIT_FAILURE;
@@ -49,16 +49,13 @@ public final class ConsumerLagTool {
   }
 
   private static int printOnce(
-      ConsumerLagFetcher collector,
-      ConsumerLagToolOptions options,
-      PrintStream out,
-      PrintStream err)
+      ConsumerLagFetcher fetcher, ConsumerLagToolOptions options, PrintStream out, PrintStream err)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + RETRY_TIMEOUT_NANOS;
-    ConsumerLagFetcher.LagResult result = collector.collect(options.group());
+    ConsumerLagFetcher.LagResult result = fetcher.collect(options.group());
     while (result.retriable() && System.nanoTime() < deadline) {
       TimeUnit.MILLISECONDS.sleep(RETRY_MS);
-      result = collector.collect(options.group());
+      result = fetcher.collect(options.group());
     }
     new ConsumerLagTablePrinter(options, out).print(result.lags(), System.nanoTime());
     out.flush();
@@ -68,12 +65,12 @@ public final class ConsumerLagTool {
 
   /** Refreshes the table until the thread is interrupted or the process exits. */
   private static int watch(
-      ConsumerLagFetcher collector, ConsumerLagToolOptions options, PrintStream out)
+      ConsumerLagFetcher fetcher, ConsumerLagToolOptions options, PrintStream out)
       throws InterruptedException {
     ConsumerLagTablePrinter table = new ConsumerLagTablePrinter(options, out);
     while (!Thread.currentThread().isInterrupted()) {
       try {
-        ConsumerLagFetcher.LagResult result = collector.collect(options.group());
+        ConsumerLagFetcher.LagResult result = fetcher.collect(options.group());
         out.print(CLEAR_SCREEN);
         table.print(result.lags(), System.nanoTime());
         result.errors().forEach(error -> out.println("lag unavailable for " + error));

@@ -55,8 +55,8 @@ public final class AdminServerAuthorizer {
     byte[] credentials = parts.length < 2 ? new byte[0] : parts[1].getBytes(StandardCharsets.UTF_8);
     ZkAuthScheme scheme = acls.schemes().find(parts[0]);
     X500Principal subject = call.certificateSubject();
-    if (scheme instanceof X509AuthScheme certificates && subject != null) {
-      return certificates.identities(subject);
+    if (scheme instanceof X509AuthScheme x509Scheme && subject != null) {
+      return x509Scheme.identities(subject);
     }
     // The ip scheme needs no credentials because it uses the client's address.
     boolean needsNoCredentials = parts[0].equals(IpAuthScheme.NAME);

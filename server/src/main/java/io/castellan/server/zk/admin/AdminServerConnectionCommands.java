@@ -27,7 +27,7 @@ final class AdminServerConnectionCommands {
   List<AdminServerCommand> all() {
     return List.of(
         large(List.of("connections", "cons"), onLane(this::connections)),
-        get(List.of("connection_stat_reset", "crst"), onLane(this::reset)),
+        get(List.of("connection_stat_reset", "crst"), onLane(this::resetConnectionStats)),
         large(List.of("dump"), onLane(this::dump)),
         get(List.of("watch_summary", "wchs"), onLane(this::watchSummary)),
         large(List.of("watches", "wchc"), onLane(this::watches)),
@@ -39,7 +39,7 @@ final class AdminServerConnectionCommands {
         context.readOnLane(() -> CommandResponse.fromQuery(fields), response);
   }
 
-  private Map<String, @Nullable Object> reset() {
+  private Map<String, @Nullable Object> resetConnectionStats() {
     context.resetConnectionStats();
     return new LinkedHashMap<>();
   }
@@ -51,7 +51,7 @@ final class AdminServerConnectionCommands {
       Map<String, Object> fields = briefFields(client);
       TrackedZkSession session = client.session();
       if (session != null) {
-        addSession(fields, client.stats(), session);
+        addSessionFields(fields, client.stats(), session);
       }
       (client.isSecure() ? secure : plain).add(fields);
     }
@@ -73,7 +73,7 @@ final class AdminServerConnectionCommands {
     return fields;
   }
 
-  private static void addSession(
+  private static void addSessionFields(
       Map<String, Object> fields, ZkConnectionStats stats, TrackedZkSession session) {
     fields.put("session_id", session.id());
     fields.put("last_operation", stats.lastOperation());

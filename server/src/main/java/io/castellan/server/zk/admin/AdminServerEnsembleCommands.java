@@ -72,15 +72,15 @@ final class AdminServerEnsembleCommands {
             Map<String, Object> observer = new LinkedHashMap<>();
             observer.put("remote_socket_address", peers.addressOf(connection));
             observer.put("sid", serverId);
-            LearnerConnectionStats traffic = peers.learnerStats(connection);
-            if (traffic != null) {
-              observer.put("established", traffic.establishedMs());
-              observer.put("queued_packets", traffic.queuedPackets());
-              observer.put("queued_packets_size", traffic.queuedBytes());
-              observer.put("packets_received", traffic.received());
-              observer.put("packets_sent", traffic.sent());
-              observer.put("requests", traffic.requests());
-              observer.put("last_zxid", traffic.lastZxid());
+            LearnerConnectionStats stats = peers.learnerStats(connection);
+            if (stats != null) {
+              observer.put("established", stats.establishedMs());
+              observer.put("queued_packets", stats.queuedPackets());
+              observer.put("queued_packets_size", stats.queuedBytes());
+              observer.put("packets_received", stats.received());
+              observer.put("packets_sent", stats.sent());
+              observer.put("requests", stats.requests());
+              observer.put("last_zxid", stats.lastZxid());
             }
             observers.add(observer);
           });
@@ -118,8 +118,8 @@ final class AdminServerEnsembleCommands {
   }
 
   private static String address(String host, int port) {
-    String shown = host.isEmpty() ? "0.0.0.0" : host;
-    return (shown.indexOf(':') >= 0 ? "[" + shown + "]" : shown) + ":" + port;
+    String displayHost = host.isEmpty() ? "0.0.0.0" : host;
+    return (displayHost.indexOf(':') >= 0 ? "[" + displayHost + "]" : displayHost) + ":" + port;
   }
 
   private Map<String, @Nullable Object> zabState() {
@@ -168,17 +168,18 @@ final class AdminServerEnsembleCommands {
         addresses.stream()
             .map(text -> Integer.parseInt(text.substring(text.lastIndexOf(':') + 1)))
             .toList();
-    Map<String, Object> all = new LinkedHashMap<>();
-    all.put("empty", false);
-    all.put("all_addresses", addresses);
-    all.put("wildcard_addresses", ports.stream().map(port -> "0.0.0.0:" + port).toList());
-    all.put("all_ports", ports);
-    all.put("all_host_strings", server.addresses().stream().map(ServerLine.Address::host).toList());
-    all.put("reachable_address", addresses.get(0));
-    all.put("all_reachable_addresses", addresses);
-    all.put("all_reachable_addresses_or_all", addresses);
-    all.put("reachable_or_one", addresses.get(0));
-    all.put("one", addresses.get(0));
-    return all;
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("empty", false);
+    fields.put("all_addresses", addresses);
+    fields.put("wildcard_addresses", ports.stream().map(port -> "0.0.0.0:" + port).toList());
+    fields.put("all_ports", ports);
+    fields.put(
+        "all_host_strings", server.addresses().stream().map(ServerLine.Address::host).toList());
+    fields.put("reachable_address", addresses.get(0));
+    fields.put("all_reachable_addresses", addresses);
+    fields.put("all_reachable_addresses_or_all", addresses);
+    fields.put("reachable_or_one", addresses.get(0));
+    fields.put("one", addresses.get(0));
+    return fields;
   }
 }

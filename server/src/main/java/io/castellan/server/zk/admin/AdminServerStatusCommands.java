@@ -247,7 +247,7 @@ final class AdminServerStatusCommands {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     fields.put("packets_sent", stats.sent());
     fields.put("packets_received", stats.received());
-    fields.put("fsync_threshold_exceed_count", context.metrics().log().slowFsyncCount());
+    fields.put("fsync_threshold_exceed_count", context.metrics().txnLog().slowFsyncCount());
     fields.put("client_response_stats", responseSizes());
     fields.put("provider_null", false);
     fields.put("last_processed_zxid", context.ensemble().tree().lastZxid());
@@ -258,7 +258,7 @@ final class AdminServerStatusCommands {
     fields.put("min_latency", stats.latency().minMs());
     fields.put("num_alive_client_connections", context.clients().all().size());
     fields.put("uptime", context.lane().clock().monotonicMs() - context.startedMs());
-    fields.put("auth_failed_count", context.metrics().lane().authFailedCount());
+    fields.put("auth_failed_count", context.metrics().requestProcessing().authFailedCount());
     fields.put("non_mtlsremote_conn_count", context.metrics().connections().remotePlaintextCount());
     fields.put("non_mtlslocal_conn_count", context.metrics().connections().localPlaintextCount());
     return fields;

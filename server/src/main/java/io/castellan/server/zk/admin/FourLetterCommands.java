@@ -134,8 +134,8 @@ public final class FourLetterCommands {
     } else {
       whileServing(
           output,
-          () -> LegacyMntrFormatter.serverMetrics(release, context),
-          laneMetrics -> laneMetrics + LegacyMntrFormatter.systemMetrics(release, context));
+          () -> LegacyMntrFormatter.serverMetricLines(release, context),
+          laneMetrics -> laneMetrics + LegacyMntrFormatter.systemMetricLines(release, context));
     }
   }
 

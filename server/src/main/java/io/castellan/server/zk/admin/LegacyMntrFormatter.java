@@ -11,7 +11,7 @@ final class LegacyMntrFormatter {
   private LegacyMntrFormatter() {}
 
   /** Returns the lines for state that the ensemble lane owns. Call on that lane. */
-  static String serverMetrics(TextRelease release, ZkAdminCommandContext context) {
+  static String serverMetricLines(TextRelease release, ZkAdminCommandContext context) {
     var stats = context.clients().stats();
     StringBuilder text = new StringBuilder(512);
     appendLine(text, "version", ZkServerVersion.forRelease(release));
@@ -33,14 +33,14 @@ final class LegacyMntrFormatter {
   /**
    * Returns the remaining lines, whose values are slow to obtain or safe to read from any thread.
    */
-  static String systemMetrics(TextRelease release, ZkAdminCommandContext context) {
+  static String systemMetricLines(TextRelease release, ZkAdminCommandContext context) {
     StringBuilder text = new StringBuilder(128);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
       appendLine(text, "open_file_descriptor_count", unix.getOpenFileDescriptorCount());
       appendLine(text, "max_file_descriptor_count", unix.getMaxFileDescriptorCount());
     }
     if (!release.isFrom(TextRelease.R3_5)) { // ZooKeeper 3.5 removed this metric
-      appendLine(text, "fsync_threshold_exceed_count", context.metrics().log().slowFsyncCount());
+      appendLine(text, "fsync_threshold_exceed_count", context.metrics().txnLog().slowFsyncCount());
     }
     return text.toString();
   }

@@ -34,7 +34,8 @@ final class MntrMetricsFlattener {
       } else if (value instanceof MetricsSnapshot.SummarySetValue set) {
         set.readings()
             .forEach(
-                (key, each) -> flattenSummary(key + "_" + set.name(), set.detail(), each, sink));
+                (key, summaryReading) ->
+                    flattenSummary(key + "_" + set.name(), set.detail(), summaryReading, sink));
       }
     }
   }

@@ -33,14 +33,14 @@ public record ZkConfigSummary(
     @Nullable EnsembleConfigSummary ensemble,
     String initialText) {
   String text(TextRelease release) {
-    boolean includeSizes = release.isFrom(TextRelease.R3_5);
+    boolean from35 = release.isFrom(TextRelease.R3_5);
     StringBuilder text = new StringBuilder();
     appendLine(text, true, "clientPort", clientPort);
-    appendLine(text, includeSizes, "secureClientPort", secureClientPort);
+    appendLine(text, from35, "secureClientPort", secureClientPort);
     appendLine(text, true, "dataDir", snapDir);
-    appendLine(text, includeSizes, "dataDirSize", includeSizes ? snapshotBytes() : 0);
+    appendLine(text, from35, "dataDirSize", from35 ? snapshotBytes() : 0);
     appendLine(text, true, "dataLogDir", logDir);
-    appendLine(text, includeSizes, "dataLogSize", includeSizes ? logBytes() : 0);
+    appendLine(text, from35, "dataLogSize", from35 ? logBytes() : 0);
     appendLine(text, true, "tickTime", tickMs);
     appendLine(text, true, "maxClientCnxns", maxClientConnections);
     appendLine(text, true, "minSessionTimeout", minSessionTimeoutMs);

@@ -34,10 +34,10 @@ public final class ZkServerVersion {
   static String forRelease(TextRelease textRelease) {
     DateTimeFormatter dateFormat =
         textRelease.isFrom(TextRelease.R3_9) ? BUILD_DATE_FORMAT : LEGACY_BUILD_DATE_FORMAT;
-    String release = CastellanVersion.TEXT.isEmpty() ? "" : "-" + CastellanVersion.TEXT;
+    String castellanSuffix = CastellanVersion.TEXT.isEmpty() ? "" : "-" + CastellanVersion.TEXT;
     return textRelease.version()
         + "-castellan"
-        + release
+        + castellanSuffix
         + ", built on "
         + dateFormat.format(builtAt());
   }

@@ -79,31 +79,31 @@ public final class ZkSnapshotRestorer {
   }
 
   /** Restores the snapshot in the request body. May be called from any thread. */
-  void receive(HttpRequestContext call, Consumer<RestoreResult> outcome) {
+  void receive(HttpRequestContext call, Consumer<RestoreResult> onComplete) {
     context
         .background()
         .execute(
             () -> {
               if (!context.ensemble().isStandalone()) {
                 // Replacing one member's state would make it diverge from the rest of the ensemble.
-                outcome.accept(
+                onComplete.accept(
                     RestoreResult.failed(
                         "Restore is supported only on a standalone server, but this server is a"
                             + " member of an ensemble"));
                 return;
               }
               if (inProgress) {
-                outcome.accept(RestoreResult.failed("Another restore is in progress"));
+                onComplete.accept(RestoreResult.failed("Another restore is in progress"));
                 return;
               }
               inProgress = true;
               call.receive(
-                  new Upload(directories.restoreFile(), result -> finish(result, outcome)));
+                  new Upload(directories.restoreFile(), result -> finish(result, onComplete)));
             });
   }
 
   /** Deletes the uploaded file and reports the result. Runs on the admin lane. */
-  private void finish(RestoreResult result, Consumer<RestoreResult> outcome) {
+  private void finish(RestoreResult result, Consumer<RestoreResult> onComplete) {
     inProgress = false;
     try {
       Files.deleteIfExists(directories.restoreFile());
@@ -113,7 +113,7 @@ public final class ZkSnapshotRestorer {
           directories.restoreFile(),
           e.toString());
     }
-    outcome.accept(result);
+    onComplete.accept(result);
   }
 
   /** Writes the request body to a file and then loads it. */
@@ -258,7 +258,7 @@ public final class ZkSnapshotRestorer {
           .schedule(DRAIN_POLL_INTERVAL_MS, () -> installTree(loaded, startNanos, onComplete));
       return;
     }
-    RestoreResult outcome = replace(loaded);
+    RestoreResult outcome = replaceTree(loaded);
     long elapsedMs = TimeUnit.NANOSECONDS.toMillis(context.lane().clock().nanoTime() - startNanos);
     context
         .background()
@@ -277,7 +277,7 @@ public final class ZkSnapshotRestorer {
             });
   }
 
-  private RestoreResult replace(ZnodeTree loaded) {
+  private RestoreResult replaceTree(ZnodeTree loaded) {
     long zxid = Math.max(loaded.lastZxid(), context.ensemble().tree().lastZxid() + 1);
     try {
       directories.writeSnapshot(new ZkSnapshotState(zxid, loaded.sessions(), loaded.image()));

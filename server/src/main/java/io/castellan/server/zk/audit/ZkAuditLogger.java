@@ -72,12 +72,12 @@ public final class ZkAuditLogger {
    * Logs a successful or failed client write.
    *
    * @param request the decoded request body
-   * @param planned the resulting transaction
+   * @param prepared the resulting transaction
    */
-  public void onWrite(Requester requester, OpCode op, Object request, PreparedZkTxn planned) {
-    boolean failed = planned.txn().txn() instanceof ErrorTxn;
+  public void onWrite(Requester requester, OpCode op, Object request, PreparedZkTxn prepared) {
+    boolean failed = prepared.txn().txn() instanceof ErrorTxn;
     if (request instanceof Multi.Request multi) {
-      onMulti(requester, multi, planned);
+      onMulti(requester, multi, prepared);
     } else if (request instanceof SetAcl.Request setAcl) {
       write(
           clientLine(requester, "setAcl")
@@ -87,18 +87,18 @@ public final class ZkAuditLogger {
     } else if (op == OpCode.RECONFIG) {
       write(clientLine(requester, "reconfig").result(result(failed)));
     } else if (request instanceof MultiOp single) {
-      String resultPath = failed ? "" : planned.result().changes().get(0).path();
+      String resultPath = failed ? "" : prepared.result().changes().get(0).path();
       onOperation(requester, single, resultPath, true, failed);
     }
   }
 
-  private void onMulti(Requester requester, Multi.Request multi, PreparedZkTxn planned) {
-    if (!(planned.txn().txn() instanceof MultiTxn multiTxn)
+  private void onMulti(Requester requester, Multi.Request multi, PreparedZkTxn prepared) {
+    if (!(prepared.txn().txn() instanceof MultiTxn multiTxn)
         || multiTxn.parts().stream().anyMatch(part -> part.txn() instanceof ErrorTxn)) {
       write(clientLine(requester, "multiOperation").result(FAILURE));
       return;
     }
-    Iterator<ZnodeChange> changes = planned.result().changes().iterator();
+    Iterator<ZnodeChange> changes = prepared.result().changes().iterator();
     for (Multi.Part part : multi.parts()) {
       if (part.type() != OpCode.CHECK) {
         onOperation(requester, part.op(), changes.next().path(), false, false);

@@ -16,7 +16,7 @@ public final class ZnodeAclDecisionCache {
   /** Up to this many (ACL entry, id) pairs, a scan is cheaper than a cache lookup. */
   private static final int MAX_UNCACHED_PAIRS = 16;
 
-  private final ZkAclChecker rules;
+  private final ZkAclChecker aclChecker;
   private Map<Key, Boolean> decisions = new HashMap<>();
 
   /**
@@ -39,17 +39,18 @@ public final class ZnodeAclDecisionCache {
   }
 
   /** Creates an empty cache in front of the given ACL checker. */
-  public ZnodeAclDecisionCache(ZkAclChecker rules) {
-    this.rules = rules;
+  public ZnodeAclDecisionCache(ZkAclChecker aclChecker) {
+    this.aclChecker = aclChecker;
   }
 
   /** Returns the result of {@link ZkAclChecker#allows}, cached for long ACLs. */
   public boolean allows(List<Acl> acl, Permission permission, List<Id> identities) {
     if ((long) acl.size() * Math.max(1, identities.size()) <= MAX_UNCACHED_PAIRS) {
-      return rules.allows(acl, permission, identities);
+      return aclChecker.allows(acl, permission, identities);
     }
     return decisions.computeIfAbsent(
-        new Key(acl, permission, identities), key -> rules.allows(acl, permission, identities));
+        new Key(acl, permission, identities),
+        key -> aclChecker.allows(acl, permission, identities));
   }
 
   /** Removes all cached decisions. */

@@ -15,7 +15,7 @@ public final class AdminServerMetrics {
   private final ConcurrentCounter snapshotsLimited;
   private final ConcurrentCounter restoreFailures;
   private final ConcurrentCounter restoresLimited;
-  private final ConcurrentCounter insecure;
+  private final ConcurrentCounter plaintextConnections;
   private final SummaryMetric restoreMs;
 
   AdminServerMetrics(MetricRegistry registry) {
@@ -23,13 +23,13 @@ public final class AdminServerMetrics {
     snapshotsLimited = registry.sharedCounter("snapshot_rate_limited_count");
     restoreFailures = registry.sharedCounter("restore_error_count");
     restoresLimited = registry.sharedCounter("restore_rate_limited_count");
-    insecure = registry.sharedCounter("insecure_admin_count");
+    plaintextConnections = registry.sharedCounter("insecure_admin_count");
     restoreMs = registry.summary("restore_time", BASIC);
   }
 
   /** Counts a plaintext HTTP connection on a port that also offers TLS. */
   public void onPlaintextConnection() {
-    insecure.increment();
+    plaintextConnections.increment();
   }
 
   /** Counts a failed snapshot command. */

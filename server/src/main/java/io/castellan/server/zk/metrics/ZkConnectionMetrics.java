@@ -11,11 +11,11 @@ public final class ZkConnectionMetrics {
   private final ConcurrentCounter responseBytes;
   private final ConcurrentCounter eventBytes;
   private final ConcurrentCounter rejected;
-  private final ConcurrentCounter sessionless;
+  private final ConcurrentCounter sessionlessExpired;
   private final ConcurrentCounter handshakesFailed;
   private final ConcurrentCounter handshakesRejected;
   private final ConcurrentCounter largeRequestsRejected;
-  private final AtomicInteger handshakes = new AtomicInteger();
+  private final AtomicInteger handshakesInProgress = new AtomicInteger();
   private final AtomicLong localPlaintextCount = new AtomicLong();
   private final AtomicLong remotePlaintextCount = new AtomicLong();
   private final ZkResponseSizeStats responseSizes = new ZkResponseSizeStats();
@@ -25,13 +25,13 @@ public final class ZkConnectionMetrics {
     responseBytes = registry.sharedCounter("response_bytes");
     eventBytes = registry.sharedCounter("watch_bytes");
     rejected = registry.sharedCounter("connection_rejected");
-    sessionless = registry.sharedCounter("sessionless_connections_expired");
+    sessionlessExpired = registry.sharedCounter("sessionless_connections_expired");
     handshakesFailed = registry.sharedCounter("unsuccessful_handshake");
     handshakesRejected = registry.sharedCounter("tls_handshake_exceeded");
     largeRequestsRejected = registry.sharedCounter("large_requests_rejected");
     registry.gauge("non_mtls_local_conn_count", localPlaintextCount::get);
     registry.gauge("non_mtls_remote_conn_count", remotePlaintextCount::get);
-    registry.gauge("outstanding_tls_handshake", handshakes::get);
+    registry.gauge("outstanding_tls_handshake", handshakesInProgress::get);
     registry.gauge("last_client_response_size", responseSizes::last);
     registry.gauge("min_client_response_size", responseSizes::min);
     registry.gauge("max_client_response_size", responseSizes::max);
@@ -59,17 +59,17 @@ public final class ZkConnectionMetrics {
 
   /** Counts a connection that was closed because it sent no connect request in time. */
   public void onSessionlessExpired() {
-    sessionless.increment();
+    sessionlessExpired.increment();
   }
 
   /** Counts the start of a TLS handshake and returns the number in progress, including this one. */
   public int onHandshakeStarted() {
-    return handshakes.incrementAndGet();
+    return handshakesInProgress.incrementAndGet();
   }
 
   /** Records that a TLS handshake has succeeded or failed. */
   public void onHandshakeFinished(boolean succeeded) {
-    handshakes.decrementAndGet();
+    handshakesInProgress.decrementAndGet();
     if (!succeeded) {
       handshakesFailed.increment();
     }
@@ -77,7 +77,7 @@ public final class ZkConnectionMetrics {
 
   /** Counts a connection rejected because too many TLS handshakes were in progress. */
   public void onHandshakeRejected() {
-    handshakes.decrementAndGet();
+    handshakesInProgress.decrementAndGet();
     handshakesRejected.increment();
   }
 

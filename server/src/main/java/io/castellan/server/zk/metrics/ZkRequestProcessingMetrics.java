@@ -124,12 +124,12 @@ public final class ZkRequestProcessingMetrics {
    * Records the time taken to prepare a closeSession transaction, including the deletion of its
    * ephemerals.
    */
-  public void onCloseSessionPlanned(long elapsedNanos) {
+  public void onCloseSessionPrepared(long elapsedNanos) {
     closeSessionPrepMs.addMillis(elapsedNanos);
   }
 
   /** Counts the outstanding changes that a newly prepared transaction adds. */
-  public void onPlanned(int changes) {
+  public void onPrepared(int changes) {
     changesQueued.add(changes);
   }
 
@@ -137,11 +137,11 @@ public final class ZkRequestProcessingMetrics {
    * Records that a transaction was applied.
    *
    * @param changes the number of outstanding changes that it removes
-   * @param sincePlannedMs the wall-clock time since it was prepared
+   * @param sincePreparedMs the wall-clock time since it was prepared
    */
-  public void onApplied(int changes, long sincePlannedMs) {
+  public void onApplied(int changes, long sincePreparedMs) {
     changesApplied.add(changes);
-    propagationMs.add(Math.max(0, sincePlannedMs));
+    propagationMs.add(Math.max(0, sincePreparedMs));
   }
 
   /** Records the latency of a read request. */

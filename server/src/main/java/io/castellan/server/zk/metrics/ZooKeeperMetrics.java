@@ -5,10 +5,11 @@ import io.castellan.server.metrics.MetricRegistry;
 /** All metrics of one ZooKeeper server, grouped by the thread that updates them. */
 public final class ZooKeeperMetrics {
   private final MetricRegistry registry = new MetricRegistry();
-  private final ZkRequestProcessingMetrics lane = new ZkRequestProcessingMetrics(registry);
+  private final ZkRequestProcessingMetrics requestProcessing =
+      new ZkRequestProcessingMetrics(registry);
   private final ZkThrottleMetrics throttles = new ZkThrottleMetrics(registry);
-  private final ZkTxnLogMetrics log = new ZkTxnLogMetrics(registry);
-  private final ZkSnapshotMetrics store = new ZkSnapshotMetrics(registry);
+  private final ZkTxnLogMetrics txnLog = new ZkTxnLogMetrics(registry);
+  private final ZkSnapshotMetrics snapshots = new ZkSnapshotMetrics(registry);
   private final AdminServerMetrics admin = new AdminServerMetrics(registry);
   private final ZkConnectionMetrics connections = new ZkConnectionMetrics(registry);
 
@@ -23,20 +24,20 @@ public final class ZooKeeperMetrics {
     connections.responseSizes().reset();
   }
 
-  public ZkRequestProcessingMetrics lane() {
-    return lane;
+  public ZkRequestProcessingMetrics requestProcessing() {
+    return requestProcessing;
   }
 
   public ZkThrottleMetrics throttles() {
     return throttles;
   }
 
-  public ZkTxnLogMetrics log() {
-    return log;
+  public ZkTxnLogMetrics txnLog() {
+    return txnLog;
   }
 
-  public ZkSnapshotMetrics store() {
-    return store;
+  public ZkSnapshotMetrics snapshots() {
+    return snapshots;
   }
 
   public AdminServerMetrics admin() {

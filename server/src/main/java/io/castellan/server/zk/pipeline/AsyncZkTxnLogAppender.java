@@ -29,7 +29,7 @@ final class AsyncZkTxnLogAppender {
   private final LongConsumer onFsynced;
   private final Runnable onSnapshotDue;
   // Owned by the ensemble lane.
-  private List<LoggedTxn> collected = new ArrayList<>();
+  private List<LoggedTxn> queuedTxns = new ArrayList<>();
 
   /**
    * Creates the appender and registers it to fsync whenever the txnlog lane drains its queue.
@@ -49,7 +49,7 @@ final class AsyncZkTxnLogAppender {
 
   /** Queues a transaction for the next hand-off. Called on the ensemble lane. */
   void append(LoggedTxn txn) {
-    collected.add(txn);
+    queuedTxns.add(txn);
   }
 
   /**
@@ -100,9 +100,9 @@ final class AsyncZkTxnLogAppender {
   }
 
   private void handOff(@Nullable Executor inlineExecutor) {
-    if (!collected.isEmpty()) {
-      List<LoggedTxn> batch = collected;
-      collected = new ArrayList<>();
+    if (!queuedTxns.isEmpty()) {
+      List<LoggedTxn> batch = queuedTxns;
+      queuedTxns = new ArrayList<>();
       long handOffNanos = ensemble.clock().nanoTime();
       Runnable task = () -> onAppend(batch, handOffNanos);
       if (inlineExecutor == null) {
@@ -140,11 +140,11 @@ final class AsyncZkTxnLogAppender {
       return;
     }
     long zxid = appender.fsync();
-    boolean due = appender.takeSnapshotDue();
+    boolean snapshotDue = appender.takeSnapshotDue();
     Runnable task =
         () -> {
           onFsynced.accept(zxid);
-          if (due) {
+          if (snapshotDue) {
             onSnapshotDue.run();
           }
         };

@@ -21,42 +21,42 @@ public final class ContainerManager {
   /** The number of nodes to check before yielding the lane. */
   private static final int NODES_PER_TASK = 1000;
 
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final ContainerZnodeCleanupConfig config;
 
-  public ContainerManager(ZkWritePipeline ensemble, ContainerZnodeCleanupConfig config) {
-    this.ensemble = ensemble;
+  public ContainerManager(ZkWritePipeline pipeline, ContainerZnodeCleanupConfig config) {
+    this.pipeline = pipeline;
     this.config = config;
   }
 
   /** Schedules the next check after one interval. Runs on the ensemble lane. */
   public void start() {
-    ensemble.lane().schedule(config.intervalMs(), this::checkContainers);
+    pipeline.lane().schedule(config.intervalMs(), this::checkContainers);
   }
 
   private void checkContainers() {
-    if (!ensemble.isServing() || !ensemble.role().expiresSessions()) {
+    if (!pipeline.isServing() || !pipeline.role().expiresSessions()) {
       start(); // only the leader deletes nodes
       return;
     }
-    checkNextSlice(ensemble.tree().containerAndTtlPaths().iterator(), config.limitPerCheck());
+    checkNextSlice(pipeline.tree().containerAndTtlPaths().iterator(), config.limitPerCheck());
   }
 
   private void checkNextSlice(Iterator<String> candidates, int limit) {
-    long nowMs = ensemble.lane().clock().wallClockMs();
+    long nowMs = pipeline.lane().clock().wallClockMs();
     int deleted = 0;
     for (int checked = 0;
         checked < NODES_PER_TASK && deleted < limit && candidates.hasNext();
         checked++) {
       String path = candidates.next();
-      if (ensemble.tree().isEligibleForDeletion(path, nowMs, config.maxNeverUsedMs())) {
+      if (pipeline.tree().isEligibleForDeletion(path, nowMs, config.maxNeverUsedMs())) {
         delete(path);
         deleted++;
       }
     }
     int remainingLimit = limit - deleted;
     if (candidates.hasNext() && remainingLimit > 0) {
-      ensemble.lane().execute(() -> checkNextSlice(candidates, remainingLimit));
+      pipeline.lane().execute(() -> checkNextSlice(candidates, remainingLimit));
     } else {
       start();
     }
@@ -64,7 +64,7 @@ public final class ContainerManager {
 
   private void delete(String path) {
     log.debug("Deleting an empty container or expired TTL node path={}", path);
-    ensemble.propose(
+    pipeline.propose(
         new ZkWriteRequest(
             0, 0, OpCode.DELETE_CONTAINER, new DeleteContainer.Request(path), List.of()),
         ZkWriteCallback.NO_OP);

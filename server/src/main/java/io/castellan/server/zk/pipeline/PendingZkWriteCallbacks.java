@@ -14,14 +14,14 @@ final class PendingZkWriteCallbacks {
   private final Deque<PlannedWrite> planned = new ArrayDeque<>();
   private final RequestsForwardedToZkLeader forwarded = new RequestsForwardedToZkLeader();
 
-  private record PlannedWrite(long zxid, ZkWriteCallback completion) {}
+  private record PlannedWrite(long zxid, ZkWriteCallback callback) {}
 
-  void onPlanned(long zxid, ZkWriteCallback completion) {
-    planned.add(new PlannedWrite(zxid, completion));
+  void onPlanned(long zxid, ZkWriteCallback callback) {
+    planned.add(new PlannedWrite(zxid, callback));
   }
 
-  void onForwarded(ZkWriteRequest request, ZkWriteCallback completion) {
-    forwarded.add(request, completion);
+  void onForwarded(ZkWriteRequest request, ZkWriteCallback callback) {
+    forwarded.add(request, callback);
   }
 
   RequestsForwardedToZkLeader forwarded() {
@@ -32,7 +32,7 @@ final class PendingZkWriteCallbacks {
     PlannedWrite first = planned.peek();
     if (first != null && first.zxid == txn.zxid()) {
       planned.remove();
-      first.completion.onApplied(txn);
+      first.callback.onApplied(txn);
     } else {
       forwarded.onApplied(txn);
     }
@@ -42,7 +42,7 @@ final class PendingZkWriteCallbacks {
   void clear() {
     List<PlannedWrite> lost = List.copyOf(planned);
     planned.clear();
-    lost.forEach(next -> next.completion.onLost());
+    lost.forEach(write -> write.callback.onLost());
     forwarded.clear();
   }
 }

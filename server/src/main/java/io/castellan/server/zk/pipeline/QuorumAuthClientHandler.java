@@ -33,8 +33,8 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
   private final String host;
   private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
   private @Nullable ChannelPromise helloPromise;
-  private SaslClientLogin.@Nullable ClientExchange attempt;
-  private @Nullable ByteBuf partial;
+  private SaslClientLogin.@Nullable ClientExchange exchange;
+  private @Nullable ByteBuf partialPacket;
 
   QuorumAuthClientHandler(SaslClientLogin login, String host) {
     this.login = login;
@@ -44,7 +44,7 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise)
       throws SaslException {
-    if (attempt != null) {
+    if (exchange != null) {
       pendingWrites.add(new PendingWrite(message, promise));
       return;
     }
@@ -57,7 +57,7 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
       pendingWrites.add(new PendingWrite(message, promise));
     }
     SaslClientLogin.ClientExchange started = login.newExchange(host);
-    attempt = started;
+    exchange = started;
     sendAuthPacket(context, started.evaluateChallenge(new byte[0]));
   }
 
@@ -70,17 +70,17 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws SaslException {
     ByteBuf in = (ByteBuf) message;
-    SaslClientLogin.ClientExchange current = attempt;
-    if (partial != null) {
-      in = partial.writeBytes(in);
+    SaslClientLogin.ClientExchange current = exchange;
+    if (partialPacket != null) {
+      in = partialPacket.writeBytes(in);
       ReferenceCountUtil.release(message);
-      partial = null;
+      partialPacket = null;
     }
     if (current == null) {
       throw new SaslException("Quorum peer sent data before SASL authentication started");
     }
     if (in.readableBytes() < QuorumAuthPacket.neededBytes(in)) {
-      partial = context.alloc().buffer().writeBytes(in);
+      partialPacket = context.alloc().buffer().writeBytes(in);
       in.release();
       return;
     }
@@ -130,7 +130,7 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
 
   @Override
   public void flush(ChannelHandlerContext context) {
-    if (attempt == null) {
+    if (exchange == null) {
       context.flush();
     }
   }
@@ -141,9 +141,9 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
     while ((next = pendingWrites.poll()) != null) {
       ReferenceCountUtil.release(next.message());
     }
-    if (partial != null) {
-      partial.release();
-      partial = null;
+    if (partialPacket != null) {
+      partialPacket.release();
+      partialPacket = null;
     }
     context.fireChannelInactive();
   }

@@ -44,9 +44,11 @@ public final class QuorumChannelSecurity implements ChannelSecurityInitializer {
 
   private QuorumChannelSecurity(ZooTls.Quorum tls, @Nullable ZooQuorumSasl sasl, Membership members)
       throws IOException {
-    TlsContext opened = tls.speaksTls() || tls.acceptsPlain() ? TlsContext.open(tls.tls()) : null;
-    this.outboundTls = tls.speaksTls() ? opened : null;
-    this.inboundTls = opened == null ? null : new ListenerTlsMode(opened, tls.acceptsPlain());
+    TlsContext tlsContext =
+        tls.speaksTls() || tls.acceptsPlain() ? TlsContext.open(tls.tls()) : null;
+    this.outboundTls = tls.speaksTls() ? tlsContext : null;
+    this.inboundTls =
+        tlsContext == null ? null : new ListenerTlsMode(tlsContext, tls.acceptsPlain());
     this.login = sasl == null || !sasl.proves() ? null : login(sasl);
     this.serverMechanism = sasl == null ? null : serverMechanism(sasl, members);
     this.required = sasl != null && sasl.requires();
@@ -68,9 +70,9 @@ public final class QuorumChannelSecurity implements ChannelSecurityInitializer {
   private static SaslClientLogin login(ZooQuorumSasl sasl) throws IOException {
     JaasSection section = section(sasl, sasl.learnerSection());
     if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
-      String given = sasl.servicePrincipal();
+      String servicePrincipal = sasl.servicePrincipal();
       // without a realm, the whole string would be parsed as the service name
-      String principal = given.contains("@") ? given : given + "@";
+      String principal = servicePrincipal.contains("@") ? servicePrincipal : servicePrincipal + "@";
       return new KerberosClientLogin(
           section, host -> KerberosName.parse(principal.replace("_HOST", host)));
     }

@@ -10,7 +10,7 @@ public interface QuorumZabActionExecutor {
    * @param next to be run on the ensemble lane if the action completes after this call returns
    * @return whether the action has already completed
    */
-  boolean begin(ZabAction step, Runnable next);
+  boolean begin(ZabAction action, Runnable next);
 
   /**
    * Reports that the tree's digest differs from the leader's. Called on the ensemble lane.

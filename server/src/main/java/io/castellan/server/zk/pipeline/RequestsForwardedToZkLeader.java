@@ -19,7 +19,7 @@ public final class RequestsForwardedToZkLeader {
   private final Deque<Sync> syncs = new ArrayDeque<>();
   private final Map<Long, Deque<RevalidationCallback>> revalidations = new HashMap<>();
 
-  private record Write(int cxid, ZkWriteCallback completion) {}
+  private record Write(int cxid, ZkWriteCallback callback) {}
 
   private record Sync(Runnable onSynced, Runnable onLost) {}
 
@@ -30,10 +30,10 @@ public final class RequestsForwardedToZkLeader {
     void onRevalidated(boolean alive);
   }
 
-  void add(ZkWriteRequest request, ZkWriteCallback completion) {
+  void add(ZkWriteRequest request, ZkWriteCallback callback) {
     writes
         .computeIfAbsent(request.sessionId(), id -> new ArrayDeque<>(2))
-        .add(new Write(request.cxid(), completion));
+        .add(new Write(request.cxid(), callback));
   }
 
   void addSync(Runnable onSynced, Runnable onLost) {
@@ -44,18 +44,18 @@ public final class RequestsForwardedToZkLeader {
     revalidations.computeIfAbsent(sessionId, id -> new ArrayDeque<>(1)).add(callback);
   }
 
-  void onApplied(PreparedZkTxn planned) {
+  void onApplied(PreparedZkTxn txn) {
     if (writes.isEmpty()) {
       return;
     }
-    TxnHeader header = planned.txn().header();
+    TxnHeader header = txn.txn().header();
     Deque<Write> sessionWrites = writes.get(header.sessionId());
     if (sessionWrites != null && sessionWrites.element().cxid == header.cxid()) {
       Write done = sessionWrites.remove();
       if (sessionWrites.isEmpty()) {
         writes.remove(header.sessionId());
       }
-      done.completion.onApplied(planned);
+      done.callback.onApplied(txn);
     }
   }
 
@@ -85,7 +85,7 @@ public final class RequestsForwardedToZkLeader {
     writes.clear();
     syncs.clear();
     revalidations.clear();
-    lostWrites.forEach(write -> write.completion.onLost());
+    lostWrites.forEach(write -> write.callback.onLost());
     lostSyncs.forEach(sync -> sync.onLost.run());
   }
 

@@ -13,7 +13,7 @@ import java.util.List;
 public final class TxnLogAppender {
   private final Lane lane;
   private final ZkTxnLogWriter log;
-  private final ZkSnapshotThresholdPolicy trigger;
+  private final ZkSnapshotThresholdPolicy snapshotPolicy;
   private final GroupCommitPolicy groupCommitPolicy;
   private final ZkTxnLogMetrics metrics;
   private final FsyncLatencyTracker fsyncLatency = new FsyncLatencyTracker();
@@ -30,12 +30,12 @@ public final class TxnLogAppender {
   public TxnLogAppender(
       Lane lane,
       ZkTxnLogWriter log,
-      ZkSnapshotThresholdPolicy trigger,
+      ZkSnapshotThresholdPolicy snapshotPolicy,
       GroupCommitPolicy groupCommitPolicy,
       ZkTxnLogMetrics metrics) {
     this.lane = lane;
     this.log = log;
-    this.trigger = trigger;
+    this.snapshotPolicy = snapshotPolicy;
     this.groupCommitPolicy = groupCommitPolicy;
     this.metrics = metrics;
   }
@@ -69,7 +69,7 @@ public final class TxnLogAppender {
     }
     long takenNanos = lane.clock().nanoTime();
     for (LoggedTxn txn : batch) {
-      if (trigger.onAppend(log.append(txn))) {
+      if (snapshotPolicy.onAppend(log.append(txn))) {
         log.roll();
         snapshotDue = true;
       }
@@ -85,17 +85,17 @@ public final class TxnLogAppender {
    * Waits for more writes to share the fsync, as long as the policy allows and writes keep
    * arriving.
    */
-  private void lingerForBatch(int taken) {
-    int before = 0;
-    int count = taken + lane.depth();
-    while (count > before) {
+  private void lingerForBatch(int batchSize) {
+    int previousCount = 0;
+    int count = batchSize + lane.depth();
+    while (count > previousCount) {
       long waitNanos = groupCommitPolicy.waitNanos(count, lane.clock().nanoTime());
       if (waitNanos <= 0) {
         return;
       }
       lane.linger(waitNanos);
-      before = count;
-      count = taken + lane.depth();
+      previousCount = count;
+      count = batchSize + lane.depth();
     }
   }
 

@@ -12,7 +12,7 @@ final class ZabMessageAndTxnFlusher {
   private final Lane lane;
   private final AsyncZkTxnLogAppender log;
   private final ProposalBatchPolicy batchPolicy = new ProposalBatchPolicy();
-  private @Nullable QuorumZabActionExecutor stepExecutor;
+  private @Nullable QuorumZabActionExecutor actionExecutor;
   private boolean timerScheduled;
 
   ZabMessageAndTxnFlusher(Lane lane, AsyncZkTxnLogAppender log) {
@@ -23,7 +23,7 @@ final class ZabMessageAndTxnFlusher {
 
   /** Switches to quorum mode. */
   void join(QuorumZabActionExecutor executor) {
-    stepExecutor = executor;
+    actionExecutor = executor;
   }
 
   /** Clears the batching state for a new role. */
@@ -34,7 +34,7 @@ final class ZabMessageAndTxnFlusher {
   /** Queues a locally planned transaction for the log. Its proposals are queued afterwards. */
   void log(LoggedTxn txn) {
     log.append(txn);
-    if (stepExecutor != null) {
+    if (actionExecutor != null) {
       batchPolicy.onPlanned(txn.zxid(), txn.header().sessionId());
     }
   }
@@ -52,14 +52,14 @@ final class ZabMessageAndTxnFlusher {
   }
 
   private void flush() {
-    QuorumZabActionExecutor executor = stepExecutor;
+    QuorumZabActionExecutor executor = actionExecutor;
     if (executor == null) {
       log.handOffOrRunInline();
       return;
     }
     long waitNanos = batchPolicy.waitNanos(lane.clock().nanoTime());
     if (waitNanos <= 0) {
-      release();
+      flushAll();
       return;
     }
     executor.flush(false);
@@ -81,10 +81,10 @@ final class ZabMessageAndTxnFlusher {
    * Flushes all held messages and transactions. Messages go first, so that the followers' fsyncs
    * overlap with the local one.
    */
-  void release() {
-    if (stepExecutor != null) {
+  void flushAll() {
+    if (actionExecutor != null) {
       batchPolicy.onSent(lane.clock().nanoTime());
-      stepExecutor.flush(true);
+      actionExecutor.flush(true);
     }
     log.handOff();
   }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 final class ZkSessionExpirer {
   private static final Logger log = LoggerFactory.getLogger(ZkSessionExpirer.class);
 
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final Lane lane;
   private final SessionTracker sessions;
   private final LongSupplier blockedMs;
@@ -23,10 +23,10 @@ final class ZkSessionExpirer {
    *
    * @param blockedMs how long client event loops were blocked on the disk since the last call
    */
-  ZkSessionExpirer(ZkWritePipeline ensemble, LongSupplier blockedMs) {
-    this.ensemble = ensemble;
-    this.lane = ensemble.lane();
-    this.sessions = ensemble.sessions();
+  ZkSessionExpirer(ZkWritePipeline pipeline, LongSupplier blockedMs) {
+    this.pipeline = pipeline;
+    this.lane = pipeline.lane();
+    this.sessions = pipeline.sessions();
     this.blockedMs = blockedMs;
   }
 
@@ -55,17 +55,17 @@ final class ZkSessionExpirer {
           pausedMs);
       sessions.extendAll(pausedMs);
     }
-    if (ensemble.isServing() && ensemble.role().expiresSessions()) {
+    if (pipeline.isServing() && pipeline.role().expiresSessions()) {
       closeAll(
           sessions.expired(nowMs),
-          session -> ensemble.closeSession(session, 0, ZkWriteCallback.NO_OP));
+          session -> pipeline.closeSession(session, 0, ZkWriteCallback.NO_OP));
     }
-    closeAll(sessions.expiredLocal(nowMs), ensemble::endLocalSession);
+    closeAll(sessions.expiredLocal(nowMs), pipeline::endLocalSession);
     schedule(nowMs);
   }
 
   private void closeAll(List<TrackedZkSession> expired, Consumer<TrackedZkSession> closer) {
-    ensemble.metrics().onSessionsExpired(expired.size());
+    pipeline.metrics().onSessionsExpired(expired.size());
     for (TrackedZkSession session : expired) {
       log.info(
           "Expired a ZooKeeper client session that sent no heartbeat within its timeout"

@@ -11,7 +11,7 @@ public interface ZkWriteCallback {
   /**
    * Called on the ensemble lane when the write has been applied, possibly as an error transaction.
    */
-  void onApplied(PreparedZkTxn planned);
+  void onApplied(PreparedZkTxn txn);
 
   /** Called on the ensemble lane when the outcome is unknown because the leader was lost. */
   default void onLost() {}

@@ -40,20 +40,20 @@ public final class ZkWritePipeline {
   private final SessionTracker sessions;
   private ZabRole role;
   private final WatchManager watches = new WatchManager();
-  private final AsyncZkTxnLogAppender logProxy;
-  private final ZabMessageAndTxnFlusher outbound;
+  private final AsyncZkTxnLogAppender logAppender;
+  private final ZabMessageAndTxnFlusher flusher;
   private final ZkSnapshotScheduler snapshots;
   private final ZkRequestProcessingMetrics metrics;
   private final ZkThrottleMetrics throttleMetrics;
   private final PendingZkWriteCallbacks pendingWrites = new PendingZkWriteCallbacks();
 
   /** Zab actions waiting to be executed, possibly behind a disk operation. */
-  private final Deque<ZabAction> steps = new ArrayDeque<>();
+  private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
   private @Nullable ConnectedClients clients;
-  private @Nullable QuorumZabActionExecutor stepExecutor;
+  private @Nullable QuorumZabActionExecutor actionExecutor;
   private @Nullable QuorumPeerMonitoringView peerView;
-  private boolean steppingOrWaiting;
+  private boolean executingActions;
   private boolean serving = true;
   private boolean acceptingClients = true;
   private boolean readOnly;
@@ -76,11 +76,12 @@ public final class ZkWritePipeline {
     this.sessions = sessions;
     this.role = role;
     this.snapshots = snapshots;
-    this.logProxy = new AsyncZkTxnLogAppender(lane, appender, this::onFsynced, this::takeSnapshot);
-    this.metrics = metrics.lane();
+    this.logAppender =
+        new AsyncZkTxnLogAppender(lane, appender, this::onFsynced, this::takeSnapshot);
+    this.metrics = metrics.requestProcessing();
     this.throttleMetrics = metrics.throttles();
     watches.setTriggerListener(this.metrics::onWatchesTriggered);
-    this.outbound = new ZabMessageAndTxnFlusher(lane, logProxy);
+    this.flusher = new ZabMessageAndTxnFlusher(lane, logAppender);
   }
 
   /**
@@ -95,7 +96,7 @@ public final class ZkWritePipeline {
   public void start() {
     long nowMs = lane.clock().monotonicMs();
     tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
-    new ZkSessionExpirer(this, logProxy::takeBlockedMs).start();
+    new ZkSessionExpirer(this, logAppender::takeBlockedMs).start();
   }
 
   public ZkRequestProcessingMetrics metrics() {
@@ -128,19 +129,19 @@ public final class ZkWritePipeline {
   }
 
   /** Submits a write. The callback runs once the write is applied to the tree. */
-  public void propose(ZkWriteRequest request, ZkWriteCallback completion) {
+  public void propose(ZkWriteRequest request, ZkWriteCallback callback) {
     if (!serving) {
-      completion.onLost(); // the server is about to close the client's connection
+      callback.onLost(); // the server is about to close the client's connection
       return;
     }
-    List<ZabAction> newSteps = role.onRequest(request, lane.clock().wallClockMs());
-    if (!newSteps.isEmpty() && newSteps.get(0) instanceof ZabAction.LogPlanned planned) {
-      pendingWrites.onPlanned(planned.txn().zxid(), completion);
-      metrics.onPlanned(planned.txn().result().changes().size());
+    List<ZabAction> newActions = role.onRequest(request, lane.clock().wallClockMs());
+    if (!newActions.isEmpty() && newActions.get(0) instanceof ZabAction.LogPlanned planned) {
+      pendingWrites.onPlanned(planned.txn().zxid(), callback);
+      metrics.onPrepared(planned.txn().result().changes().size());
     } else {
-      pendingWrites.onForwarded(request, completion);
+      pendingWrites.onForwarded(request, callback);
     }
-    execute(newSteps);
+    execute(newActions);
   }
 
   /**
@@ -148,15 +149,15 @@ public final class ZkWritePipeline {
    *
    * @param session a session that is not already closing
    */
-  public void closeSession(TrackedZkSession session, int cxid, ZkWriteCallback completion) {
+  public void closeSession(TrackedZkSession session, int cxid, ZkWriteCallback callback) {
     if (!serving) {
       // nothing would be proposed, and a session marked as closing never expires
-      completion.onLost();
+      callback.onLost();
       return;
     }
     long startNanos = lane.clock().nanoTime();
-    propose(ZkWriteRequest.closeSession(session.id(), cxid), completion);
-    metrics.onCloseSessionPlanned(lane.clock().nanoTime() - startNanos);
+    propose(ZkWriteRequest.closeSession(session.id(), cxid), callback);
+    metrics.onCloseSessionPrepared(lane.clock().nanoTime() - startNanos);
     sessions.setClosing(session);
   }
 
@@ -165,20 +166,20 @@ public final class ZkWritePipeline {
    * No write may be in flight and no client connected. Every restored session gets its full
    * timeout.
    */
-  public void restore(ZnodeTree other, long zxid) {
-    replaceTree(other, zxid);
-    logProxy.roll();
+  public void restore(ZnodeTree restoredTree, long zxid) {
+    replaceTree(restoredTree, zxid);
+    logAppender.roll();
   }
 
   /**
    * Replaces the tree and the sessions with a state that is already on disk and from which the log
    * continues.
    */
-  public void replaceTree(ZnodeTree other, long zxid) {
+  public void replaceTree(ZnodeTree newTree, long zxid) {
     for (Long id : List.copyOf(tree.sessions().keySet())) {
       sessions.remove(id);
     }
-    tree.replaceWith(other, zxid);
+    tree.replaceWith(newTree, zxid);
     role.onTreeReplaced();
     long nowMs = lane.clock().monotonicMs();
     tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
@@ -198,11 +199,11 @@ public final class ZkWritePipeline {
   /**
    * Asks the leader whether the session of a reconnecting client is alive.
    *
-   * @param response receives the result
+   * @param callback receives the result
    */
   public void revalidate(
-      long sessionId, int timeoutMs, RequestsForwardedToZkLeader.RevalidationCallback response) {
-    pendingWrites.forwarded().addRevalidation(sessionId, response);
+      long sessionId, int timeoutMs, RequestsForwardedToZkLeader.RevalidationCallback callback) {
+    pendingWrites.forwarded().addRevalidation(sessionId, callback);
     execute(role.onRevalidate(sessionId, timeoutMs));
   }
 
@@ -261,27 +262,27 @@ public final class ZkWritePipeline {
   }
 
   public boolean isStandalone() {
-    return stepExecutor == null;
+    return actionExecutor == null;
   }
 
   /**
    * Switches to quorum mode, in which no client is served until a role is established. Must be
    * called before the lane starts.
    */
-  public void joinEnsemble(QuorumZabActionExecutor steps, QuorumPeerMonitoringView newPeers) {
-    stepExecutor = steps;
-    peerView = newPeers;
-    outbound.join(steps);
+  public void joinEnsemble(QuorumZabActionExecutor executor, QuorumPeerMonitoringView view) {
+    actionExecutor = executor;
+    peerView = view;
+    flusher.join(executor);
     stopServing();
     role = new ZabLookingRole();
   }
 
   /** Switches to a new role. Clients are not accepted until {@link #serve} is called. */
-  public void setRole(ZabRole next) {
-    role = next;
+  public void setRole(ZabRole newRole) {
+    role = newRole;
     stopServing();
     pendingWrites.clear();
-    outbound.reset();
+    flusher.reset();
   }
 
   /**
@@ -294,24 +295,24 @@ public final class ZkWritePipeline {
   public void onLogLane(Supplier<Runnable> diskTask, Runnable next) {
     // flush held proposals first; a reconfig also needs this, because the next leader must have
     // every proposal
-    outbound.release();
-    logProxy.runAfterFsync(diskTask, next);
+    flusher.flushAll();
+    logAppender.runAfterFsync(diskTask, next);
   }
 
   /** Returns whether a locally planned transaction and its proposal are being held for batching. */
   public boolean isHeldForBatching(long zxid) {
-    return outbound.isHeldForBatching(zxid);
+    return flusher.isHeldForBatching(zxid);
   }
 
   /** Starts a new log file with the next transaction. */
   public void rollLog() {
-    logProxy.roll();
+    logAppender.roll();
   }
 
   /** Runs the task once all pending Zab actions have been executed. */
-  public void afterSteps(Runnable task) {
-    if (steppingOrWaiting) {
-      lane.schedule(1, () -> afterSteps(task));
+  public void afterPendingActions(Runnable task) {
+    if (executingActions) {
+      lane.schedule(1, () -> afterPendingActions(task));
     } else {
       task.run();
     }
@@ -354,12 +355,12 @@ public final class ZkWritePipeline {
   }
 
   /** Queues a role's actions behind any earlier ones and executes them. */
-  public void execute(List<ZabAction> newSteps) {
-    for (int i = 0; i < newSteps.size(); i++) {
-      steps.add(newSteps.get(i));
+  public void execute(List<ZabAction> newActions) {
+    for (int i = 0; i < newActions.size(); i++) {
+      pendingActions.add(newActions.get(i));
     }
-    if (!steppingOrWaiting) {
-      executePendingSteps();
+    if (!executingActions) {
+      executePendingActions();
     }
   }
 
@@ -367,27 +368,30 @@ public final class ZkWritePipeline {
    * Executes the queued actions in order. Actions that are added meanwhile, for example by a
    * client's next request, go to the end of the queue.
    */
-  private void executePendingSteps() {
-    steppingOrWaiting = true;
-    for (ZabAction next = steps.poll(); next != null; next = steps.poll()) {
-      if (next instanceof ZabAction.LogPlanned planned) {
-        outbound.log(planned.txn().txn());
-      } else if (next instanceof ZabAction.Commit commit) {
+  private void executePendingActions() {
+    executingActions = true;
+    for (ZabAction action = pendingActions.poll(); action != null; action = pendingActions.poll()) {
+      if (action instanceof ZabAction.LogPlanned planned) {
+        flusher.log(planned.txn().txn());
+      } else if (action instanceof ZabAction.Commit commit) {
         commit(commit.txns());
-      } else if (next instanceof ZabAction.Log received) {
-        logProxy.append(received.txn());
-      } else if (next instanceof ZabAction.Apply apply) {
+      } else if (action instanceof ZabAction.Log received) {
+        logAppender.append(received.txn());
+      } else if (action instanceof ZabAction.Apply apply) {
         apply(PreparedZkTxn.of(apply.txn(), tree), lane.clock().wallClockMs());
         checkDigest(apply.txn());
-      } else if (next instanceof ZabAction.SyncDone) {
+      } else if (action instanceof ZabAction.SyncDone) {
         pendingWrites.forwarded().onSynced();
-      } else if (next instanceof ZabAction.SessionRevalidated checked) {
-        pendingWrites.forwarded().onSessionRevalidated(checked.sessionId(), checked.valid());
-      } else if (stepExecutor != null && !stepExecutor.begin(next, this::executePendingSteps)) {
+      } else if (action instanceof ZabAction.SessionRevalidated revalidated) {
+        pendingWrites
+            .forwarded()
+            .onSessionRevalidated(revalidated.sessionId(), revalidated.valid());
+      } else if (actionExecutor != null
+          && !actionExecutor.begin(action, this::executePendingActions)) {
         return; // the action is asynchronous; its completion resumes the queue
       }
     }
-    steppingOrWaiting = false;
+    executingActions = false;
   }
 
   private void commit(List<PreparedZkTxn> committed) {
@@ -395,7 +399,7 @@ public final class ZkWritePipeline {
     for (int i = 0; i < committed.size(); i++) {
       apply(committed.get(i), nowMs);
     }
-    outbound.onCommitted(tree.lastZxid());
+    flusher.onCommitted(tree.lastZxid());
   }
 
   /**
@@ -404,8 +408,8 @@ public final class ZkWritePipeline {
    */
   private void checkDigest(LoggedTxn txn) {
     TxnDigest leaderDigest = txn.digest();
-    if (leaderDigest != null && !tree.verifyDigest(leaderDigest) && stepExecutor != null) {
-      stepExecutor.onDigestMismatch(txn.zxid());
+    if (leaderDigest != null && !tree.verifyDigest(leaderDigest) && actionExecutor != null) {
+      actionExecutor.onDigestMismatch(txn.zxid());
     }
   }
 
@@ -413,9 +417,9 @@ public final class ZkWritePipeline {
     execute(role.onFsynced(zxid));
   }
 
-  private void apply(PreparedZkTxn planned, long nowMs) {
-    LoggedTxn txn = planned.txn();
-    List<ZnodeChange> changes = tree.commit(txn.header(), txn.txn(), planned.result());
+  private void apply(PreparedZkTxn prepared, long nowMs) {
+    LoggedTxn txn = prepared.txn();
+    List<ZnodeChange> changes = tree.commit(txn.header(), txn.txn(), prepared.result());
     metrics.onApplied(changes.size(), nowMs - txn.header().timeMs());
     for (int i = 0; i < changes.size(); i++) {
       ZnodeChange change = changes.get(i);
@@ -426,7 +430,7 @@ public final class ZkWritePipeline {
     if (txn.txn() instanceof CreateSessionTxn created) {
       sessions.add(sessionId, created.timeoutMs(), lane.clock().monotonicMs());
     }
-    pendingWrites.onApplied(planned);
+    pendingWrites.onApplied(prepared);
     if (txn.txn() instanceof CloseSessionTxn) {
       removeSession(sessionId, changes);
     }
@@ -448,7 +452,7 @@ public final class ZkWritePipeline {
   }
 
   private void takeSnapshot() {
-    if (steppingOrWaiting) {
+    if (executingActions) {
       return; // the tree may be about to be replaced, so leave it to the next snapshot
     }
     snapshots.take(snapshotImage());

@@ -44,7 +44,7 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
   private final long untilZxid;
 
   // Owned by the event loop.
-  private @Nullable ByteBuf ready;
+  private @Nullable ByteBuf readyChunk;
   private boolean reading;
   private boolean ended;
   private boolean closed;
@@ -70,7 +70,7 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
 
   @Override
   public boolean isEndOfInput() {
-    return closed || (ended && ready == null);
+    return closed || (ended && readyChunk == null);
   }
 
   /** Deprecated overload that the interface still requires. */
@@ -87,8 +87,8 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
    */
   @Override
   public @Nullable ByteBuf readChunk(ByteBufAllocator allocator) {
-    ByteBuf next = ready;
-    ready = null;
+    ByteBuf next = readyChunk;
+    readyChunk = null;
     if (!reading && !ended && !closed) {
       reading = true;
       lane.execute(this::read);
@@ -103,17 +103,17 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
   private void read() {
     ByteBuf chunk = PooledByteBufAllocator.DEFAULT.buffer(CHUNK_BYTES);
     try {
-      TxnLogRangeIterator open = range;
-      if (open == null) {
-        open = syncSource.between(afterZxid, untilZxid);
-        range = open;
+      TxnLogRangeIterator iterator = range;
+      if (iterator == null) {
+        iterator = syncSource.between(afterZxid, untilZxid);
+        range = iterator;
       }
-      fill(chunk, open);
-      if (chunk.isReadable() || open.isFinished()) {
-        deliver(chunk, open.isFinished());
+      fill(chunk, iterator);
+      if (chunk.isReadable() || iterator.isFinished()) {
+        deliver(chunk, iterator.isFinished());
       } else {
         chunk.release();
-        readLater(open);
+        readLater(iterator);
       }
     } catch (StorageException | JuteException e) {
       chunk.release();
@@ -121,9 +121,9 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
     }
   }
 
-  private static void fill(ByteBuf chunk, TxnLogRangeIterator open) {
+  private static void fill(ByteBuf chunk, TxnLogRangeIterator iterator) {
     while (chunk.readableBytes() < CHUNK_BYTES) {
-      LoggedTxn txn = open.next();
+      LoggedTxn txn = iterator.next();
       if (txn == null) {
         return;
       }
@@ -132,9 +132,9 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
     }
   }
 
-  private void readLater(TxnLogRangeIterator open) {
+  private void readLater(TxnLogRangeIterator iterator) {
     if (!channel.isActive()) {
-      open.close();
+      iterator.close();
     } else if (polls++ < MAX_POLLS) {
       lane.schedule(POLL_INTERVAL_MS, this::read);
     } else {
@@ -162,7 +162,7 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
       lane.execute(this::closeRange);
       return;
     }
-    ready = chunk;
+    readyChunk = chunk;
     ChunkedWriteHandler writer = channel.pipeline().get(ChunkedWriteHandler.class);
     if (writer != null) {
       writer.resumeTransfer();
@@ -179,10 +179,10 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
   }
 
   private void closeRange() {
-    TxnLogRangeIterator open = range;
+    TxnLogRangeIterator iterator = range;
     range = null;
-    if (open != null) {
-      open.close();
+    if (iterator != null) {
+      iterator.close();
     }
   }
 
@@ -190,10 +190,10 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
   @Override
   public void close() {
     closed = true;
-    ByteBuf left = ready;
-    ready = null;
-    if (left != null) {
-      left.release();
+    ByteBuf unsentChunk = readyChunk;
+    readyChunk = null;
+    if (unsentChunk != null) {
+      unsentChunk.release();
     }
     if (!reading) {
       lane.execute(this::closeRange);

@@ -25,7 +25,7 @@ import java.util.function.BiConsumer;
  */
 final class FastLeaderElectionDriver implements ElectionConnectionManager.Listener {
   private final Lane lane;
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final QuorumPeerConfig config;
   private final QuorumConfigManager quorumConfig;
   private final QuorumPeerDiskStateManager storage;
@@ -49,14 +49,14 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   }
 
   FastLeaderElectionDriver(
-      ZkWritePipeline ensemble,
+      ZkWritePipeline pipeline,
       QuorumPeerConfig config,
       QuorumConfigManager quorumConfig,
       QuorumPeerDiskStateManager storage,
       NettyTransport transport,
       Listener listener) {
-    this.lane = ensemble.lane();
-    this.ensemble = ensemble;
+    this.lane = pipeline.lane();
+    this.pipeline = pipeline;
     this.config = config;
     this.quorumConfig = quorumConfig;
     this.storage = storage;
@@ -74,7 +74,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   private ZkElectionCandidateState candidateState() {
     return new ZkElectionCandidateState(
         config.quorumConfig().quorumVerifier(),
-        ensemble.tree().lastZxid(),
+        pipeline.tree().lastZxid(),
         storage.currentEpoch(),
         quorumConfig.isObserver(),
         quorumConfig.configText());
@@ -94,8 +94,8 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   }
 
   /** Returns the currentEpoch that a server reported in an election, or -1 if it is unknown. */
-  long historyEpoch(long serverId) {
-    return election.historyEpoch(serverId);
+  long currentEpochOf(long serverId) {
+    return election.currentEpochOf(serverId);
   }
 
   /**
@@ -155,25 +155,26 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   private void adopt(Membership newer) {
     config.quorumConfig().activate(newer);
     adopting = true;
-    ensemble.execute(List.of(new ZabAction.ActivateConfig(newer)));
-    ensemble.afterSteps(
+    pipeline.execute(List.of(new ZabAction.ActivateConfig(newer)));
+    pipeline.afterPendingActions(
         () -> {
           adopting = false;
           listener.onConfigAdopted();
         });
   }
 
-  private void execute(FastLeaderElectionOutput step) {
-    execute(step, port::send);
+  private void execute(FastLeaderElectionOutput output) {
+    execute(output, port::send);
   }
 
-  private void execute(FastLeaderElectionOutput step, BiConsumer<Long, ElectionMessage> sender) {
+  private void execute(FastLeaderElectionOutput output, BiConsumer<Long, ElectionMessage> sender) {
     if (stopped || adopting) {
       return; // the other servers resend their votes once the election restarts
     }
-    step.notifications()
+    output
+        .notifications()
         .forEach(notification -> sender.accept(notification.to(), notification.message()));
-    ZabElectionResult result = step.result();
+    ZabElectionResult result = output.result();
     if (result != null) {
       listener.onElected(result);
     } else if (isLooking()) {

@@ -82,8 +82,8 @@ final class LearnerForwardedRequestCodec {
       reconfig.write(writer);
     } else if (body instanceof CreateSession.Request create) {
       create.write(writer);
-    } else if (body instanceof UndecodableBody unreadable) {
-      writer.buffer().writeBytes(unreadable.bytes());
+    } else if (body instanceof UndecodableBody undecodable) {
+      writer.buffer().writeBytes(undecodable.bytes());
     } else if (body != NoBody.INSTANCE) {
       throw new IllegalStateException(
           "Cannot forward request body " + body.getClass() + ": not a write request");

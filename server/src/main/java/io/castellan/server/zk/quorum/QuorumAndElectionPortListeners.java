@@ -26,7 +26,7 @@ final class QuorumAndElectionPortListeners {
   private final QuorumPortTransport quorum;
   private final int observerPort;
   private final boolean onAllInterfaces;
-  private @Nullable ServerLine latest;
+  private @Nullable ServerLine latestServerLine;
 
   /** Binds one listener to exactly the given addresses. */
   @FunctionalInterface
@@ -57,24 +57,25 @@ final class QuorumAndElectionPortListeners {
    * @param retries see {@link ElectionConnectionManager#open}
    * @throws IOException if a port cannot be bound
    */
-  void open(ServerLine own, int retries) throws IOException {
+  void open(ServerLine localServer, int retries) throws IOException {
     // bind the election port first, because that call retries until the host name resolves
-    election.open(listenAddresses(own, Address::electionPort), retries);
-    quorum.listenAt(listenAddresses(own, Address::quorumPort));
-    quorum.listenForObserversAt(observerMasterAddresses(own));
+    election.open(listenAddresses(localServer, Address::electionPort), retries);
+    quorum.listenAt(listenAddresses(localServer, Address::quorumPort));
+    quorum.listenForObserversAt(observerMasterAddresses(localServer));
   }
 
-  private Set<InetSocketAddress> listenAddresses(ServerLine own, ToIntFunction<Address> port) {
-    return QuorumListenAddresses.toListen(own, port, onAllInterfaces);
+  private Set<InetSocketAddress> listenAddresses(
+      ServerLine localServer, ToIntFunction<Address> port) {
+    return QuorumListenAddresses.toListen(localServer, port, onAllInterfaces);
   }
 
   /**
    * Returns the addresses for the observer master port; none if the port is not configured or this
    * server is itself an observer.
    */
-  private Set<InetSocketAddress> observerMasterAddresses(ServerLine own) {
-    return observerPort > 0 && !own.observer()
-        ? listenAddresses(own, address -> observerPort)
+  private Set<InetSocketAddress> observerMasterAddresses(ServerLine localServer) {
+    return observerPort > 0 && !localServer.observer()
+        ? listenAddresses(localServer, address -> observerPort)
         : Set.of();
   }
 
@@ -84,26 +85,27 @@ final class QuorumAndElectionPortListeners {
    * @param lane the calling lane, which retries failed binds until they succeed or the line changes
    *     again
    */
-  void moveTo(ServerLine own, Lane lane) {
-    latest = own;
-    rebind(own, lane);
+  void moveTo(ServerLine localServer, Lane lane) {
+    latestServerLine = localServer;
+    rebind(localServer, lane);
   }
 
-  private void rebind(ServerLine own, Lane lane) {
-    if (!own.equals(latest)) {
+  private void rebind(ServerLine localServer, Lane lane) {
+    if (!localServer.equals(latestServerLine)) {
       return;
     }
-    boolean allBound = tryBind(election::moveTo, listenAddresses(own, Address::electionPort));
-    allBound &= tryBind(quorum::listenAt, listenAddresses(own, Address::quorumPort));
-    allBound &= tryBind(quorum::listenForObserversAt, observerMasterAddresses(own));
+    boolean allBound =
+        tryBind(election::moveTo, listenAddresses(localServer, Address::electionPort));
+    allBound &= tryBind(quorum::listenAt, listenAddresses(localServer, Address::quorumPort));
+    allBound &= tryBind(quorum::listenForObserversAt, observerMasterAddresses(localServer));
     if (!allBound) {
-      lane.schedule(BIND_RETRY_MS, () -> rebind(own, lane));
+      lane.schedule(BIND_RETRY_MS, () -> rebind(localServer, lane));
     }
   }
 
-  private static boolean tryBind(Binder port, Set<InetSocketAddress> addresses) {
+  private static boolean tryBind(Binder binder, Set<InetSocketAddress> addresses) {
     try {
-      port.listenAt(addresses);
+      binder.listenAt(addresses);
       return true;
     } catch (IOException e) {
       log.warn(

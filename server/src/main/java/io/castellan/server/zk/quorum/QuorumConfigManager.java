@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class QuorumConfigManager {
   private static final Logger log = LoggerFactory.getLogger(QuorumConfigManager.class);
 
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final QuorumConfigState quorumConfig;
   private final long serverId;
   private final @Nullable ZkDynamicConfigFileWriter files;
@@ -33,8 +33,8 @@ final class QuorumConfigManager {
   private Consumer<ServerLine> onLocalServerLine = line -> {};
   private String lastRejectedText = "";
 
-  QuorumConfigManager(ZkWritePipeline ensemble, QuorumPeerConfig config) {
-    this.ensemble = ensemble;
+  QuorumConfigManager(ZkWritePipeline pipeline, QuorumPeerConfig config) {
+    this.pipeline = pipeline;
     this.quorumConfig = config.quorumConfig();
     this.serverId = config.serverId();
     this.files = config.files();
@@ -51,8 +51,8 @@ final class QuorumConfigManager {
    * non-voting follower.
    */
   boolean isObserver() {
-    ServerLine own = quorumConfig.active().find(serverId);
-    return own != null && own.observer();
+    ServerLine localServer = quorumConfig.active().find(serverId);
+    return localServer != null && localServer.observer();
   }
 
   /**
@@ -153,29 +153,29 @@ final class QuorumConfigManager {
    * Starts a WriteNextConfig or ActivateConfig action, which persists a config. The {@code next}
    * callback runs once the config is durable.
    */
-  void begin(ZabAction step, Runnable next) {
+  void begin(ZabAction action, Runnable next) {
     electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
-    if (step instanceof ZabAction.WriteNextConfig proposal) {
+    if (action instanceof ZabAction.WriteNextConfig proposal) {
       persist(writer -> writer.writeProposed(proposal.next()), next);
-    } else if (step instanceof ZabAction.ActivateConfig activation) {
+    } else if (action instanceof ZabAction.ActivateConfig activation) {
       Membership active = activation.active();
       log.info(
           "Activated ensemble config version={} servers={}",
           Zxid.hex(active.version()),
           active.servers().stream().map(ServerLine::id).toList());
-      ServerLine own = active.find(serverId);
-      boolean last = !quorumConfig.isReconfigPending();
-      if (own != null) {
-        onLocalServerLine.accept(own);
+      ServerLine localServer = active.find(serverId);
+      boolean noReconfigPending = !quorumConfig.isReconfigPending();
+      if (localServer != null) {
+        onLocalServerLine.accept(localServer);
       }
-      boolean portInLine = own != null && own.client() != null;
-      persist(writer -> writer.activate(active, last, portInLine), next);
+      boolean clientPortInServerLine = localServer != null && localServer.client() != null;
+      persist(writer -> writer.activate(active, noReconfigPending, clientPortInServerLine), next);
     }
   }
 
   private void persist(Consumer<ZkDynamicConfigFileWriter> write, Runnable next) {
     ZkDynamicConfigFileWriter writer = files;
-    ensemble.onLogLane(
+    pipeline.onLogLane(
         () -> {
           if (writer != null) {
             write.accept(writer);

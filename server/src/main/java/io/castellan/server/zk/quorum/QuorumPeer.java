@@ -34,7 +34,7 @@ public final class QuorumPeer
 
   private final Lane lane;
   private final Lane historyLane;
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final QuorumPeerConfig config;
   private final QuorumPeerDiskStateManager storage;
   private final TxnLogDiffSyncSource syncSource;
@@ -42,7 +42,7 @@ public final class QuorumPeer
   private final ZabConnectionManager connections;
   private final QuorumPeerLifecycle lifecycle;
   private final QuorumMetrics metrics;
-  private final ZabMetricsRecorder trafficRecorder;
+  private final ZabMetricsRecorder metricsRecorder;
   private final QuorumAndElectionPortListeners listeners;
   private final int observerMasterPort;
 
@@ -52,45 +52,46 @@ public final class QuorumPeer
    * @param historyLane reads the transaction log for learners
    */
   public QuorumPeer(
-      ZkWritePipeline ensemble,
+      ZkWritePipeline pipeline,
       QuorumPeerConfig config,
       QuorumPeerDiskStateManager storage,
       Lane historyLane,
       RoleFactory roleFactory,
       QuorumMetrics metrics,
       NettyTransport transport) {
-    this.lane = ensemble.lane();
+    this.lane = pipeline.lane();
     this.historyLane = historyLane;
-    this.ensemble = ensemble;
+    this.pipeline = pipeline;
     this.config = config;
     this.storage = storage;
     this.syncSource = storage.syncSource(config.roles().snapshotSizeFactor());
     this.metrics = metrics;
     this.observerMasterPort = config.roles().observerMasterPort();
-    this.quorumConfig = new QuorumConfigManager(ensemble, config);
-    this.connections = new ZabConnectionManager(ensemble, transport, config, quorumConfig, this);
-    this.trafficRecorder = new ZabMetricsRecorder(metrics, connections::nameOf, this::syncing);
+    this.quorumConfig = new QuorumConfigManager(pipeline, config);
+    this.connections = new ZabConnectionManager(pipeline, transport, config, quorumConfig, this);
+    this.metricsRecorder =
+        new ZabMetricsRecorder(metrics, connections::nameOf, this::syncsInProgress);
     this.lifecycle =
         new QuorumPeerLifecycle(
-            ensemble, config, storage, quorumConfig, roleFactory, connections, metrics, transport);
+            pipeline, config, storage, quorumConfig, roleFactory, connections, metrics, transport);
     this.listeners =
         new QuorumAndElectionPortListeners(
             lifecycle.electionDriver().port(),
             connections.port(),
             observerMasterPort,
             config.onAllInterfaces());
-    ensemble.joinEnsemble(this, this);
+    pipeline.joinEnsemble(this, this);
   }
 
   /**
    * Binds the election and quorum ports. Called by the startup thread.
    *
-   * @param own this server's {@code server.N} line
+   * @param localServer this server's {@code server.N} line
    * @param retries the number of retries for the election port; 0 retries forever
    * @throws IOException if a port cannot be bound
    */
-  public void open(ServerLine own, int retries) throws IOException {
-    listeners.open(own, retries);
+  public void open(ServerLine localServer, int retries) throws IOException {
+    listeners.open(localServer, retries);
   }
 
   /**
@@ -98,8 +99,8 @@ public final class QuorumPeer
    *
    * @param lane the calling lane, which may block on DNS lookups and binds
    */
-  public void movePorts(ServerLine own, Lane lane) {
-    listeners.moveTo(own, lane);
+  public void movePorts(ServerLine localServer, Lane lane) {
+    listeners.moveTo(localServer, lane);
   }
 
   /** Starts the first leader election. Called once, on the ensemble lane. */
@@ -170,16 +171,16 @@ public final class QuorumPeer
     quorumConfig.onLocalServerLine(listener);
   }
 
-  private int syncing(boolean snap) {
-    ConnectedLearnerRegistry learners = ensemble.role().learners();
+  private int syncsInProgress(boolean snap) {
+    ConnectedLearnerRegistry learners = pipeline.role().learners();
     return learners == null ? 0 : learners.syncing(snap);
   }
 
   /** Passes a peer's message to the current role. Runs on the ensemble lane. */
   void onMessage(long connection, ZabMessage message) {
-    trafficRecorder.onReceived(message);
-    ensemble.execute(
-        ensemble
+    metricsRecorder.onReceived(message);
+    pipeline.execute(
+        pipeline
             .role()
             .onMessage(
                 connection, message, lane.clock().monotonicMs(), lane.clock().wallClockMs()));
@@ -187,39 +188,39 @@ public final class QuorumPeer
 
   /** Reports a closed connection to the current role. Runs on the ensemble lane. */
   void onClosed(long connection) {
-    ensemble.execute(ensemble.role().onClosed(connection));
+    pipeline.execute(pipeline.role().onClosed(connection));
   }
 
   @Override
-  public boolean begin(ZabAction step, Runnable next) {
-    if (step instanceof ZabAction.Send send) {
+  public boolean begin(ZabAction action, Runnable next) {
+    if (action instanceof ZabAction.Send send) {
       boolean held =
           send.message() instanceof ZabMessage.Proposal proposal
-              && ensemble.isHeldForBatching(proposal.txn().zxid());
-      trafficRecorder.onSent(
+              && pipeline.isHeldForBatching(proposal.txn().zxid());
+      metricsRecorder.onSent(
           send.to(), send.message(), connections.send(send.to(), send.message(), held));
-    } else if (step instanceof ZabAction.DropLearner drop) {
+    } else if (action instanceof ZabAction.DropLearner drop) {
       log.warn("Disconnecting a follower or observer: {}", drop.reason());
       connections.close(drop.connection());
-    } else if (step instanceof ZabAction.StartServing serve) {
+    } else if (action instanceof ZabAction.StartServing serve) {
       serve(serve);
-    } else if (step instanceof ZabAction.LeaveRole leave) {
+    } else if (action instanceof ZabAction.LeaveRole leave) {
       lifecycle.leave(leave.reason());
-    } else if (step instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
+    } else if (action instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
       lifecycle.leaveOnStaleLeaderEpoch(staleEpoch.epoch());
-    } else if (step instanceof ZabAction.SwitchLeader switchLeader) {
+    } else if (action instanceof ZabAction.SwitchLeader switchLeader) {
       lifecycle.switchLeader(switchLeader.leader());
-    } else if (step instanceof ZabAction.WriteNextConfig
-        || step instanceof ZabAction.ActivateConfig) {
-      quorumConfig.begin(step, next);
+    } else if (action instanceof ZabAction.WriteNextConfig
+        || action instanceof ZabAction.ActivateConfig) {
+      quorumConfig.begin(action, next);
       lifecycle.electionDriver().onReconfigured();
       return false;
-    } else if (step instanceof ZabAction.SearchTxnLog search) {
-      search(search.connection(), search.zxid());
-    } else if (step instanceof ZabAction.SendFromTxnLog logged) {
-      connections.sendLogged(logged, historyLane, syncSource);
+    } else if (action instanceof ZabAction.SearchTxnLog search) {
+      searchTxnLog(search.connection(), search.zxid());
+    } else if (action instanceof ZabAction.SendFromTxnLog sendFromLog) {
+      connections.sendLogged(sendFromLog, historyLane, syncSource);
     } else {
-      return storage.begin(step, next);
+      return storage.begin(action, next);
     }
     return true;
   }
@@ -239,21 +240,21 @@ public final class QuorumPeer
     connections.schedule(nanos, task);
   }
 
-  private void search(long connection, long zxid) {
+  private void searchTxnLog(long connection, long zxid) {
     historyLane.execute(
         () -> {
           boolean found = syncSource.canSyncFrom(zxid);
-          lane.execute(() -> ensemble.execute(ensemble.role().onLogSearched(connection, found)));
+          lane.execute(() -> pipeline.execute(pipeline.role().onLogSearched(connection, found)));
         });
   }
 
   private void serve(ZabAction.StartServing serve) {
     if (serve.lastZxid() != ZabAction.StartServing.KEEP_ZXID) {
-      ensemble.tree().beginEpoch(serve.lastZxid());
+      pipeline.tree().beginEpoch(serve.lastZxid());
     } else {
       Membership active = config.quorumConfig().active();
       byte[] config = active.text().getBytes(StandardCharsets.UTF_8);
-      ensemble.tree().updateConfigZnode(config, active.version(), lane.clock().wallClockMs());
+      pipeline.tree().updateConfigZnode(config, active.version(), lane.clock().wallClockMs());
     }
     lifecycle.serve(serve.epoch());
   }

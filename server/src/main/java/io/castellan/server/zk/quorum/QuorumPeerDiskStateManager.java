@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class QuorumPeerDiskStateManager {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeerDiskStateManager.class);
 
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final Lane snapshotLane;
   private final QuorumPeerStore store;
   private long acceptedEpoch;
@@ -36,11 +36,11 @@ public final class QuorumPeerDiskStateManager {
    * @param store the data directories, not yet in use by any other thread
    */
   public QuorumPeerDiskStateManager(
-      ZkWritePipeline ensemble, Lane snapshotLane, QuorumPeerStore store) {
-    this.ensemble = ensemble;
+      ZkWritePipeline pipeline, Lane snapshotLane, QuorumPeerStore store) {
+    this.pipeline = pipeline;
     this.snapshotLane = snapshotLane;
     this.store = store;
-    ZabEpochFiles.Epochs epochs = store.epochs().recover(ensemble.tree().lastZxid());
+    ZabEpochFiles.Epochs epochs = store.epochs().recover(pipeline.tree().lastZxid());
     this.acceptedEpoch = epochs.accepted();
     this.currentEpoch = epochs.current();
   }
@@ -69,7 +69,7 @@ public final class QuorumPeerDiskStateManager {
         serverId,
         acceptedEpoch,
         currentEpoch,
-        ensemble.tree().lastZxid(),
+        pipeline.tree().lastZxid(),
         store.oldestZxid(),
         needsFullSync);
   }
@@ -80,40 +80,40 @@ public final class QuorumPeerDiskStateManager {
    * @param next runs on the ensemble lane when the action completes
    * @return whether the action has already completed
    */
-  boolean begin(ZabAction step, Runnable next) {
-    if (step instanceof ZabAction.RequireFullSync) {
+  boolean begin(ZabAction action, Runnable next) {
+    if (action instanceof ZabAction.RequireFullSync) {
       needsFullSync = true;
       return true;
     }
-    if (step instanceof ZabAction.Fsync) {
-      ensemble.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
-    } else if (step instanceof ZabAction.WriteAcceptedEpoch write) {
-      ensemble.onLogLane(
+    if (action instanceof ZabAction.Fsync) {
+      pipeline.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
+    } else if (action instanceof ZabAction.WriteAcceptedEpoch write) {
+      pipeline.onLogLane(
           () -> {
             store.epochs().writeAcceptedEpoch(write.epoch());
             return () -> acceptedEpoch = write.epoch();
           },
           next);
-    } else if (step instanceof ZabAction.WriteCurrentEpoch write) {
-      ensemble.onLogLane(
+    } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
+      pipeline.onLogLane(
           () -> {
             store.epochs().writeCurrentEpoch(write.epoch());
             return () -> currentEpoch = write.epoch();
           },
           next);
-    } else if (step instanceof ZabAction.TruncateTo truncate) {
+    } else if (action instanceof ZabAction.TruncateTo truncate) {
       afterSnapshots(() -> truncate(truncate.zxid()), next);
-    } else if (step instanceof ZabAction.InstallSnapshot install) {
+    } else if (action instanceof ZabAction.InstallSnapshot install) {
       afterSnapshots(() -> install(install.image()), next);
     } else {
-      throw new IllegalStateException("Unexpected step " + step + ", which is not a disk step");
+      throw new IllegalStateException("Unexpected step " + action + ", which is not a disk step");
     }
     return false;
   }
 
   /** Runs the task after everything logged so far is fsynced. */
   void afterFsync(Runnable next) {
-    ensemble.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
+    pipeline.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
   }
 
   /** The empty follow-up for an action that only needs the fsync. */
@@ -124,9 +124,9 @@ public final class QuorumPeerDiskStateManager {
    * snapshot could appear after its state was discarded.
    */
   private void afterSnapshots(Supplier<Runnable> diskTask, Runnable next) {
-    Lane lane = ensemble.lane();
-    ensemble.rollLog();
-    snapshotLane.execute(() -> lane.execute(() -> ensemble.onLogLane(diskTask, next)));
+    Lane lane = pipeline.lane();
+    pipeline.rollLog();
+    snapshotLane.execute(() -> lane.execute(() -> pipeline.onLogLane(diskTask, next)));
   }
 
   /**
@@ -135,9 +135,9 @@ public final class QuorumPeerDiskStateManager {
    */
   private Runnable truncate(long zxid) {
     log.info("Truncating the transaction log on TRUNC from the leader zxid={}", Zxid.hex(zxid));
-    ZnodeTree remaining = new ZnodeTree(ensemble.tree().image().rules());
-    store.truncate(zxid, remaining);
-    return () -> ensemble.replaceTree(remaining, zxid);
+    ZnodeTree truncatedTree = new ZnodeTree(pipeline.tree().image().options());
+    store.truncate(zxid, truncatedTree);
+    return () -> pipeline.replaceTree(truncatedTree, zxid);
   }
 
   /**
@@ -150,11 +150,11 @@ public final class QuorumPeerDiskStateManager {
         Zxid.hex(image.zxid()),
         image.tree().count());
     store.install(image);
-    ZnodeTree loaded = new ZnodeTree(image.tree().rules());
+    ZnodeTree loaded = new ZnodeTree(image.tree().options());
     loaded.load(image);
     return () -> {
       needsFullSync = false;
-      ensemble.replaceTree(loaded, image.zxid());
+      pipeline.replaceTree(loaded, image.zxid());
     };
   }
 }

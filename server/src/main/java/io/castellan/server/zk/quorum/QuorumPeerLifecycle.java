@@ -39,7 +39,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   private static final int STALE_LEADER_BACKOFF_MS = 1000;
 
   private final Lane lane;
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final QuorumPeerConfig config;
   private final ZooRoles roleConfig;
   private final QuorumPeerDiskStateManager storage;
@@ -56,16 +56,16 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   private boolean digestMismatchSeen;
 
   /** Counts connection attempts, so that an observer rotates through the observer masters. */
-  private int attempts;
+  private int connectAttempts;
 
   private boolean leaving;
   private boolean stopped;
 
   /** Incremented on each role change, so that timers of an earlier role can be ignored. */
-  private long term;
+  private long roleGeneration;
 
   QuorumPeerLifecycle(
-      ZkWritePipeline ensemble,
+      ZkWritePipeline pipeline,
       QuorumPeerConfig config,
       QuorumPeerDiskStateManager storage,
       QuorumConfigManager quorumConfig,
@@ -73,8 +73,8 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
       ZabConnectionManager connections,
       QuorumMetrics metrics,
       NettyTransport transport) {
-    this.lane = ensemble.lane();
-    this.ensemble = ensemble;
+    this.lane = pipeline.lane();
+    this.pipeline = pipeline;
     this.config = config;
     this.roleConfig = config.roles();
     this.storage = storage;
@@ -84,7 +84,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     this.metrics = metrics;
     this.foreignEpochDetector = new ForeignEpochDetector(config.timeouts());
     this.electionDriver =
-        new FastLeaderElectionDriver(ensemble, config, quorumConfig, storage, transport, this);
+        new FastLeaderElectionDriver(pipeline, config, quorumConfig, storage, transport, this);
   }
 
   FastLeaderElectionDriver electionDriver() {
@@ -98,23 +98,23 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     }
     log.info(
         "Starting leader election zxid={} epoch={}",
-        Zxid.hex(ensemble.tree().lastZxid()),
+        Zxid.hex(pipeline.tree().lastZxid()),
         storage.currentEpoch());
     metrics.onLooking();
     lookingSinceMs = nowMs();
     connections.setAcceptMode(ZabConnectionManager.AcceptMode.HOLDING);
     if (roleConfig.readOnlyMode()) {
-      long startTerm = ++term;
+      long startGeneration = ++roleGeneration;
       long timeoutMs = Math.max(MIN_READ_ONLY_DELAY_MS, config.timeouts().tickMs());
-      lane.schedule(timeoutMs, () -> serveReadOnly(startTerm));
+      lane.schedule(timeoutMs, () -> serveReadOnly(startGeneration));
     }
     electionDriver.lookForLeader();
   }
 
-  private void serveReadOnly(long startTerm) {
-    if (startTerm == term && !stopped) {
+  private void serveReadOnly(long startGeneration) {
+    if (startGeneration == roleGeneration && !stopped) {
       log.warn("No leader has been elected, serving clients in read-only mode");
-      ensemble.serveReadOnly();
+      pipeline.serveReadOnly();
     }
   }
 
@@ -130,10 +130,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
 
   @Override
   public void onElected(ZabElectionResult result) {
-    term++;
-    if (ensemble.isReadOnly()) {
-      ensemble.stopServing();
-      ensemble.dropClients();
+    roleGeneration++;
+    if (pipeline.isReadOnly()) {
+      pipeline.stopServing();
+      pipeline.dropClients();
     }
     long leader = result.vote().leader();
     log.info(
@@ -150,7 +150,8 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     } else {
       connections.setAcceptMode(ZabConnectionManager.AcceptMode.REFUSING);
       List<InetSocketAddress> addresses =
-          quorumConfig.learnerMasterAddresses(leader, roleConfig.observerMasterPort(), attempts++);
+          quorumConfig.learnerMasterAddresses(
+              leader, roleConfig.observerMasterPort(), connectAttempts++);
       if (addresses.isEmpty()) {
         leave("the elected leader " + leader + " is not in the ensemble config");
         return;
@@ -160,14 +161,14 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
           () -> becomeLearner(diskState, leader),
           () -> leave("cannot connect to the leader's quorum port"));
     }
-    tick(term);
+    tick(roleGeneration);
   }
 
   private void becomeLeader(PeerEpochAndZxidState diskState) {
     ZabLeaderRole leaderRole = roleFactory.newLeader(diskState);
-    leaderRole.setElectionView(electionDriver::historyEpoch, electionDriver::wasLookingSince);
-    ensemble.setRole(leaderRole);
-    ensemble.execute(leaderRole.begin(nowMs(), lane.clock().wallClockMs()));
+    leaderRole.setElectionView(electionDriver::currentEpochOf, electionDriver::wasLookingSince);
+    pipeline.setRole(leaderRole);
+    pipeline.execute(leaderRole.begin(nowMs(), lane.clock().wallClockMs()));
     connections.setAcceptMode(ZabConnectionManager.AcceptMode.ACCEPTING);
   }
 
@@ -175,24 +176,24 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     syncStartMs = nowMs();
     if (quorumConfig.isObserver()) {
       ZabObserverRole observerRole = roleFactory.newObserver(diskState, leader);
-      ensemble.setRole(observerRole);
-      ensemble.execute(observerRole.begin());
+      pipeline.setRole(observerRole);
+      pipeline.execute(observerRole.begin());
     } else {
       ZabFollowerRole followerRole = roleFactory.newFollower(diskState, leader);
-      ensemble.setRole(followerRole);
-      ensemble.execute(followerRole.begin());
+      pipeline.setRole(followerRole);
+      pipeline.execute(followerRole.begin());
     }
   }
 
-  private void tick(long startTerm) {
+  private void tick(long startGeneration) {
     lane.schedule(
         config.timeouts().heartbeatMs(),
         () -> {
-          if (startTerm == term) {
+          if (startGeneration == roleGeneration) {
             connections.reportProgress(
-                connection -> ensemble.role().onTransferProgress(connection, nowMs()));
-            ensemble.execute(ensemble.role().onTick(nowMs()));
-            tick(startTerm);
+                connection -> pipeline.role().onTransferProgress(connection, nowMs()));
+            pipeline.execute(pipeline.role().onTick(nowMs()));
+            tick(startGeneration);
           }
         });
   }
@@ -202,9 +203,9 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     if (leaving || stopped) {
       return;
     }
-    ZabRole role = ensemble.role();
+    ZabRole role = pipeline.role();
     electionDriver.onEpochEstablished(epoch);
-    ensemble.serve(roleConfig.leaderServes() || !(role instanceof ZabLeaderRole));
+    pipeline.serve(roleConfig.leaderServes() || !(role instanceof ZabLeaderRole));
     connections.setAcceptsObservers(role instanceof ZabFollowerRole);
     foreignEpochDetector.reset();
     metrics.onServing(nowMs() - lookingSinceMs, role instanceof ZabLeaderRole);
@@ -216,7 +217,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
         role.mode(),
         electionDriver.leader(),
         epoch,
-        Zxid.hex(ensemble.tree().lastZxid()));
+        Zxid.hex(pipeline.tree().lastZxid()));
   }
 
   /** Switches to the leader that a reconfig designated, without an election. */
@@ -256,7 +257,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     }
     digestMismatchSeen = true;
     log.error("Digest mismatch with the leader, requesting a full sync zxid={}", Zxid.hex(zxid));
-    ensemble.execute(
+    pipeline.execute(
         List.of(
             new ZabAction.RequireFullSync(),
             new ZabAction.LeaveRole("digest mismatch with the leader")));
@@ -272,37 +273,37 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
       return;
     }
     leaving = true;
-    term++;
-    ZabRole role = ensemble.role();
+    roleGeneration++;
+    ZabRole role = pipeline.role();
     log.warn(
         "This ZooKeeper server is leaving the quorum, closing its client connections and returning"
             + " to leader election mode={} epoch={} zxid={} reason={}",
         role.mode(),
         storage.currentEpoch(),
-        Zxid.hex(ensemble.tree().lastZxid()),
+        Zxid.hex(pipeline.tree().lastZxid()),
         reason);
-    ensemble.stopServing();
+    pipeline.stopServing();
     connections.closeAll();
-    ensemble.dropClients();
+    pipeline.dropClients();
     storage.afterFsync(() -> afterLeaving(role, next));
   }
 
   private void afterLeaving(ZabRole role, Runnable next) {
-    List<ZabAction> finalSteps = role.onRoleEnded();
-    ensemble.setRole(new ZabLookingRole());
-    ensemble.execute(finalSteps);
+    List<ZabAction> finalActions = role.onRoleEnded();
+    pipeline.setRole(new ZabLookingRole());
+    pipeline.execute(finalActions);
     // The fsync is queued behind any actions that the old role still has pending.
-    ensemble.execute(List.of(new ZabAction.Fsync()));
-    ensemble.afterSteps(
+    pipeline.execute(List.of(new ZabAction.Fsync()));
+    pipeline.afterPendingActions(
         () -> {
           if (role instanceof ZabObserverRole
               && !roleConfig.observerLogs()
               && !quorumConfig.isObserver()) {
             // An observer with syncEnabled=false is becoming a voter, so its in-memory state must
             // be made durable.
-            ensemble.execute(List.of(new ZabAction.InstallSnapshot(ensemble.snapshotImage())));
+            pipeline.execute(List.of(new ZabAction.InstallSnapshot(pipeline.snapshotImage())));
           }
-          ensemble.afterSteps(() -> startNextRole(next));
+          pipeline.afterPendingActions(() -> startNextRole(next));
         });
   }
 
@@ -332,8 +333,8 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   /** Stops taking part in the ensemble. */
   void stop() {
     stopped = true;
-    term++;
-    ensemble.stopServing();
+    roleGeneration++;
+    pipeline.stopServing();
     connections.closeAll();
     electionDriver.stop();
   }

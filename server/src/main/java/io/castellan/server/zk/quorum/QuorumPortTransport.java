@@ -31,7 +31,7 @@ final class QuorumPortTransport implements AutoCloseable {
   private static final long MAX_UNSENT_BYTES = 256 * 1024;
 
   private final NettyTransport transport;
-  private final DataTreeOptions rules;
+  private final DataTreeOptions treeOptions;
   private final int maxBytes;
   private final int maxLearnerBytes;
   private final ZabConnection.Listener connectionListener;
@@ -47,12 +47,12 @@ final class QuorumPortTransport implements AutoCloseable {
    */
   QuorumPortTransport(
       NettyTransport transport,
-      DataTreeOptions rules,
+      DataTreeOptions treeOptions,
       int maxBytes,
       int maxLearnerBytes,
       ZabConnection.Listener connectionListener) {
     this.transport = transport;
-    this.rules = rules;
+    this.treeOptions = treeOptions;
     this.maxBytes = maxBytes;
     this.maxLearnerBytes = maxLearnerBytes;
     this.connectionListener = connectionListener;
@@ -66,7 +66,7 @@ final class QuorumPortTransport implements AutoCloseable {
         new ChannelInitializer<Channel>() {
           @Override
           protected void initChannel(Channel channel) {
-            add(channel, kind);
+            initConnection(channel, kind);
           }
         });
   }
@@ -85,14 +85,14 @@ final class QuorumPortTransport implements AutoCloseable {
     observerPort.rebind(addresses);
   }
 
-  private void add(Channel channel, ZabConnection.Kind kind) {
+  private void initConnection(Channel channel, ZabConnection.Kind kind) {
     int maxPacketBytes = kind == ZabConnection.Kind.TO_LEADER ? maxBytes : maxLearnerBytes;
     ZabConnection connection =
         new ZabConnection(
             connectionIds.incrementAndGet(),
             channel,
             kind,
-            rules,
+            treeOptions,
             maxPacketBytes,
             connectionListener);
     if (kind != ZabConnection.Kind.TO_LEADER) {
@@ -121,7 +121,7 @@ final class QuorumPortTransport implements AutoCloseable {
               @Override
               protected void initChannel(Channel channel) {
                 transport.security().onConnecting(channel, leader);
-                add(channel, ZabConnection.Kind.TO_LEADER);
+                initConnection(channel, ZabConnection.Kind.TO_LEADER);
               }
             })
         .connect(InetSocketAddress.createUnresolved(leader.getHostString(), leader.getPort()))

@@ -19,41 +19,41 @@ import java.util.function.Function;
 public final class RoleFactory {
   private static final int SERVER_ID_SHIFT = 56;
 
-  private final ZkWritePipeline ensemble;
+  private final ZkWritePipeline pipeline;
   private final QuorumPeerConfig config;
   private final ZooRoles roleConfig;
   private final CommittedProposalCache committedLog;
-  private final Function<ZkSessionValidator, ZkTxnPreparer> planners;
+  private final Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory;
 
   /**
    * Creates the factory.
    *
    * @param committedLog the last transactions replayed during recovery
-   * @param planners creates the transaction preparer of a leader role
+   * @param preparerFactory creates the transaction preparer of a leader role
    */
   public RoleFactory(
-      ZkWritePipeline ensemble,
+      ZkWritePipeline pipeline,
       QuorumPeerConfig config,
       CommittedProposalCache committedLog,
-      Function<ZkSessionValidator, ZkTxnPreparer> planners) {
-    this.ensemble = ensemble;
+      Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory) {
+    this.pipeline = pipeline;
     this.config = config;
     this.roleConfig = config.roles();
     this.committedLog = committedLog;
-    this.planners = planners;
+    this.preparerFactory = preparerFactory;
   }
 
   ZabLeaderRole newLeader(PeerEpochAndZxidState diskState) {
-    ensemble.sessions().collectTouches(false);
+    pipeline.sessions().collectTouches(false);
     return new ZabLeaderRole(
         diskState,
         config.leaderConfig(),
         config.quorumConfig(),
-        ensemble.tree(),
+        pipeline.tree(),
         committedLog,
         new LeaderSessionTrackerAdapter(
-            ensemble.sessions(), ensemble.lane().clock(), this::mayBeRemoteLocalSession),
-        planners);
+            pipeline.sessions(), pipeline.lane().clock(), this::mayBeRemoteLocalSession),
+        preparerFactory);
   }
 
   /**
@@ -66,38 +66,38 @@ public final class RoleFactory {
   }
 
   ZabFollowerRole newFollower(PeerEpochAndZxidState diskState, long leader) {
-    ensemble.sessions().collectTouches(true);
+    pipeline.sessions().collectTouches(true);
     ZabFollowerRole follower =
         new ZabFollowerRole(
-            newSync(diskState, leader),
+            newSyncReceiver(diskState, leader),
             config.timeouts(),
-            ensemble.sessions()::drainTouched,
-            ensemble.lane().clock().monotonicMs());
+            pipeline.sessions()::drainTouched,
+            pipeline.lane().clock().monotonicMs());
     if (roleConfig.observerMasterPort() > 0) {
-      follower.enableObserverMaster(ensemble.tree());
+      follower.enableObserverMaster(pipeline.tree());
     }
     return follower;
   }
 
   ZabObserverRole newObserver(PeerEpochAndZxidState diskState, long leader) {
-    ensemble.sessions().collectTouches(true);
+    pipeline.sessions().collectTouches(true);
     ZabObserverRole observer =
         new ZabObserverRole(
-            newSync(diskState, leader),
+            newSyncReceiver(diskState, leader),
             config.timeouts(),
-            ensemble.sessions()::drainTouched,
-            ensemble.lane().clock().monotonicMs());
+            pipeline.sessions()::drainTouched,
+            pipeline.lane().clock().monotonicMs());
     if (!roleConfig.observerLogs()) {
       observer.disableTxnLog();
     }
     return observer;
   }
 
-  private LearnerSyncReceiver newSync(PeerEpochAndZxidState diskState, long leader) {
+  private LearnerSyncReceiver newSyncReceiver(PeerEpochAndZxidState diskState, long leader) {
     return new LearnerSyncReceiver(
         diskState,
         committedLog,
-        ensemble.tree().image().rules(),
+        pipeline.tree().image().options(),
         new LearnerReconfigHandler(config.quorumConfig(), config.serverId(), leader));
   }
 }

@@ -43,10 +43,10 @@ final class SnapSyncStreamDecoder {
     DONE
   }
 
-  SnapSyncStreamDecoder(long zxid, DataTreeOptions rules, int maxLengthBytes) {
+  SnapSyncStreamDecoder(long zxid, DataTreeOptions treeOptions, int maxLengthBytes) {
     this.zxid = zxid;
     this.maxLengthBytes = maxLengthBytes;
-    this.tree = new ZnodeTree(rules);
+    this.tree = new ZnodeTree(treeOptions);
     tree.beginLoad(zxid);
     acls.put(OPEN_ACL, Acl.OPEN);
   }

@@ -67,13 +67,13 @@ final class ZabConnection extends ByteToMessageDecoder {
   private final long id;
   private final Channel channel;
   private final Kind kind;
-  private final DataTreeOptions rules;
+  private final DataTreeOptions treeOptions;
   private final int maxBytes;
   private final Listener listener;
   private boolean identified;
   private boolean rejected;
   private @Nullable SnapSyncStreamDecoder snapshotDecoder;
-  private boolean historyWritten;
+  private boolean syncDataWritten;
   private long queuedBytes;
 
   /**
@@ -147,11 +147,16 @@ final class ZabConnection extends ByteToMessageDecoder {
    * @param maxBytes the packet size limit
    */
   ZabConnection(
-      long id, Channel channel, Kind kind, DataTreeOptions rules, int maxBytes, Listener listener) {
+      long id,
+      Channel channel,
+      Kind kind,
+      DataTreeOptions treeOptions,
+      int maxBytes,
+      Listener listener) {
     this.id = id;
     this.channel = channel;
     this.kind = kind;
-    this.rules = rules;
+    this.treeOptions = treeOptions;
     this.maxBytes = maxBytes;
     this.listener = listener;
     this.identified = kind == Kind.TO_LEADER;
@@ -208,7 +213,7 @@ final class ZabConnection extends ByteToMessageDecoder {
     }
     QuorumPacket packet = QuorumPacket.read(new JuteReader(in.readSlice(bytes), maxBytes));
     if (isToLeader() && packet.packetType() == PacketType.SNAP) {
-      snapshotDecoder = new SnapSyncStreamDecoder(packet.zxid(), rules, maxBytes);
+      snapshotDecoder = new SnapSyncStreamDecoder(packet.zxid(), treeOptions, maxBytes);
       return;
     }
     ZabMessage message =
@@ -256,8 +261,8 @@ final class ZabConnection extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-    if (cause instanceof DecoderException && cause.getCause() instanceof JuteException bad) {
-      reject(String.valueOf(bad.getMessage()));
+    if (cause instanceof DecoderException && cause.getCause() instanceof JuteException malformed) {
+      reject(String.valueOf(malformed.getMessage()));
     } else if (cause instanceof IOException) {
       log.debug("Lost a quorum connection peer={} reason={}", peer(), cause.toString());
     } else {
@@ -311,11 +316,11 @@ final class ZabConnection extends ByteToMessageDecoder {
 
   /** Returns the statistics; the queue sizes are approximate. Called on the ensemble lane. */
   LearnerConnectionStats stats() {
-    ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
+    ChannelOutboundBuffer outboundBuffer = channel.unsafe().outboundBuffer();
     return new LearnerConnectionStats(
         establishedMs,
-        waiting == null ? 0 : waiting.size(),
-        waiting == null ? 0 : waiting.totalPendingWriteBytes(),
+        outboundBuffer == null ? 0 : outboundBuffer.size(),
+        outboundBuffer == null ? 0 : outboundBuffer.totalPendingWriteBytes(),
         received,
         sent,
         requests,
@@ -333,14 +338,14 @@ final class ZabConnection extends ByteToMessageDecoder {
       add(packet.retainedDuplicate());
       return;
     }
-    ByteBuf open = coalesceBuffer;
-    if (open == null || open.maxWritableBytes() < bytes) {
-      open =
+    ByteBuf buffer = coalesceBuffer;
+    if (buffer == null || buffer.maxWritableBytes() < bytes) {
+      buffer =
           PooledByteBufAllocator.DEFAULT.buffer(MAX_COALESCED_PACKET_BYTES, COALESCE_BUFFER_BYTES);
-      add(open);
-      coalesceBuffer = open;
+      add(buffer);
+      coalesceBuffer = buffer;
     }
-    open.writeBytes(packet, packet.readerIndex(), bytes);
+    buffer.writeBytes(packet, packet.readerIndex(), bytes);
   }
 
   private void add(Object part) {
@@ -391,10 +396,10 @@ final class ZabConnection extends ByteToMessageDecoder {
 
   private void write(Object part) {
     if (part == END_OF_SYNC) {
-      historyWritten = true;
+      syncDataWritten = true;
     } else if (upToDate) {
       channel.write(part);
-    } else if (historyWritten) {
+    } else if (syncDataWritten) {
       writeAfterNewLeader((ByteBuf) part);
     } else {
       channel.write(part, channel.newProgressivePromise().addListener(onWritten));
@@ -427,11 +432,11 @@ final class ZabConnection extends ByteToMessageDecoder {
    * on the ensemble lane.
    */
   boolean takeProgress() {
-    boolean taken = progressed;
-    if (taken) {
+    boolean madeProgress = progressed;
+    if (madeProgress) {
       progressed = false;
     }
-    return taken;
+    return madeProgress;
   }
 
   /** Flushes and closes the connection. Called on the ensemble lane. */

@@ -42,7 +42,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   /** The first packet of each learner that is waiting for the local election to finish. */
   private final Map<Long, ZabMessage> heldLearnerInfo = new LinkedHashMap<>();
 
-  private final List<ZabConnection> dirty = new ArrayList<>();
+  private final List<ZabConnection> connectionsToFlush = new ArrayList<>();
   private final DuplicateServerIdDetector duplicateIdDetector = new DuplicateServerIdDetector();
   private @Nullable ZabConnection leader;
   private AcceptMode acceptMode = AcceptMode.HOLDING;
@@ -64,19 +64,19 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   ZabConnectionManager(
-      ZkWritePipeline ensemble,
+      ZkWritePipeline pipeline,
       NettyTransport transport,
       QuorumPeerConfig config,
       QuorumConfigManager quorumConfig,
       QuorumPeer peer) {
-    this.lane = ensemble.lane();
+    this.lane = pipeline.lane();
     this.transport = transport;
     this.quorumConfig = quorumConfig;
     this.peer = peer;
     this.port =
         new QuorumPortTransport(
             transport,
-            ensemble.tree().image().rules(),
+            pipeline.tree().image().options(),
             QuorumPeerConfig.MAX_PACKET_BYTES,
             config.maxLearnerPacketBytes(),
             this);
@@ -192,7 +192,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
       return bytes;
     }
     for (ZabConnection connection : receivers) {
-      dirty.add(connection);
+      connectionsToFlush.add(connection);
       connection.send(packet);
       if (message instanceof ZabMessage.Snap snap) {
         connection.send(snap.image());
@@ -205,11 +205,11 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   /** Streams a range of the transaction log to a learner, reading it on the given lane. */
-  void sendLogged(ZabAction.SendFromTxnLog part, Lane reader, TxnLogDiffSyncSource syncSource) {
-    ZabConnection connection = learners.get(part.connection());
+  void sendLogged(ZabAction.SendFromTxnLog action, Lane reader, TxnLogDiffSyncSource syncSource) {
+    ZabConnection connection = learners.get(action.connection());
     if (connection != null) {
-      dirty.add(connection);
-      connection.sendLogged(reader, syncSource, part.afterZxid(), part.untilZxid());
+      connectionsToFlush.add(connection);
+      connection.sendLogged(reader, syncSource, action.afterZxid(), action.untilZxid());
     }
   }
 
@@ -220,19 +220,19 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
    */
   void flush(boolean all) {
     if (all) {
-      for (HeldPacket next : heldPackets) {
-        for (ZabConnection connection : next.receivers) {
-          dirty.add(connection);
-          connection.send(next.packet);
+      for (HeldPacket held : heldPackets) {
+        for (ZabConnection connection : held.receivers) {
+          connectionsToFlush.add(connection);
+          connection.send(held.packet);
         }
-        next.packet.release();
+        held.packet.release();
       }
       heldPackets.clear();
     }
-    for (int i = 0; i < dirty.size(); i++) {
-      dirty.get(i).flush();
+    for (int i = 0; i < connectionsToFlush.size(); i++) {
+      connectionsToFlush.get(i).flush();
     }
-    dirty.clear();
+    connectionsToFlush.clear();
   }
 
   /** Runs a task on an event loop after a delay. May be called from any thread. */
@@ -258,10 +258,10 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
     flush(true);
     acceptsObservers = false;
     List.copyOf(learners.keySet()).forEach(this::close);
-    ZabConnection open = leader;
+    ZabConnection leaderConnection = leader;
     leader = null;
-    if (open != null) {
-      open.close();
+    if (leaderConnection != null) {
+      leaderConnection.close();
     }
   }
 

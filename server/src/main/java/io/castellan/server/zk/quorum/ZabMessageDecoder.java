@@ -40,11 +40,11 @@ final class ZabMessageDecoder {
     PacketType type = typeOf(packet);
     JuteReader data = reader(packet, maxLengthBytes);
     return switch (type) {
-      case FOLLOWER_INFO, OBSERVER_INFO -> learnerInfo(packet, type, data);
+      case FOLLOWER_INFO, OBSERVER_INFO -> decodeLearnerInfo(packet, type, data);
       case ACK_EPOCH -> new ZabMessage.AckEpoch(packet.zxid(), data.readInt("current epoch"));
       case ACK -> new ZabMessage.Ack(packet.zxid());
-      case REQUEST -> request(packet, data);
-      case PING -> new ZabMessage.PingResponse(packet.zxid(), sessions(data));
+      case REQUEST -> decodeRequest(packet, data);
+      case PING -> new ZabMessage.PingResponse(packet.zxid(), decodeSessions(data));
       case REVALIDATE ->
           new ZabMessage.Revalidate(data.readLong("session"), data.readInt("timeout"));
       case PROPOSAL,
@@ -72,9 +72,9 @@ final class ZabMessageDecoder {
     PacketType type = typeOf(packet);
     JuteReader data = reader(packet, maxLengthBytes);
     return switch (type) {
-      case PROPOSAL -> new ZabMessage.Proposal(txn(packet, data));
+      case PROPOSAL -> new ZabMessage.Proposal(decodeTxn(packet, data));
       case COMMIT -> new ZabMessage.Commit(packet.zxid());
-      case INFORM -> new ZabMessage.Inform(txn(packet, data));
+      case INFORM -> new ZabMessage.Inform(decodeTxn(packet, data));
       case PING -> new ZabMessage.Ping(packet.zxid());
       case SYNC -> new ZabMessage.SyncResponse();
       case REVALIDATE ->
@@ -90,7 +90,7 @@ final class ZabMessageDecoder {
           new ZabMessage.CommitAndActivate(packet.zxid(), data.readLong("leader"));
       case INFORM_AND_ACTIVATE -> {
         long leader = data.readLong("leader");
-        yield new ZabMessage.InformAndActivate(txn(packet, data), leader);
+        yield new ZabMessage.InformAndActivate(decodeTxn(packet, data), leader);
       }
       case FOLLOWER_INFO, OBSERVER_INFO, ACK_EPOCH, ACK, REQUEST, SNAP ->
           throw JuteException.of("packet type", type.code(), "a type that leaders send");
@@ -114,7 +114,8 @@ final class ZabMessageDecoder {
     return new JuteReader(Unpooled.wrappedBuffer(bytes(packet)), maxLengthBytes);
   }
 
-  private static ZabMessage learnerInfo(QuorumPacket packet, PacketType type, JuteReader data) {
+  private static ZabMessage decodeLearnerInfo(
+      QuorumPacket packet, PacketType type, JuteReader data) {
     LearnerIntroduction info = LearnerIntroduction.read(data);
     Integer protocol = info.protocolVersion();
     if (protocol == null || protocol < LearnerIntroduction.ZAB_1_0) {
@@ -131,7 +132,7 @@ final class ZabMessageDecoder {
         configVersion == null ? 0 : configVersion);
   }
 
-  private static ZabMessage request(QuorumPacket packet, JuteReader data) {
+  private static ZabMessage decodeRequest(QuorumPacket packet, JuteReader data) {
     long sessionId = data.readLong("session");
     int cxid = data.readInt("cxid");
     int code = data.readInt("request type");
@@ -147,7 +148,7 @@ final class ZabMessageDecoder {
             sessionId,
             cxid,
             op,
-            body(op, sessionId, packet, data),
+            decodeBody(op, sessionId, packet, data),
             packet.authInfo() == null ? List.of() : packet.authInfo()));
   }
 
@@ -155,7 +156,8 @@ final class ZabMessageDecoder {
    * Decodes a request body. A malformed body is the client's fault and does not close the learner's
    * connection.
    */
-  private static Object body(OpCode op, long sessionId, QuorumPacket packet, JuteReader data) {
+  private static Object decodeBody(
+      OpCode op, long sessionId, QuorumPacket packet, JuteReader data) {
     try {
       return LearnerForwardedRequestCodec.read(op, data);
     } catch (JuteException e) {
@@ -169,7 +171,7 @@ final class ZabMessageDecoder {
     }
   }
 
-  private static Map<Long, Integer> sessions(JuteReader data) {
+  private static Map<Long, Integer> decodeSessions(JuteReader data) {
     Map<Long, Integer> sessions = new HashMap<>();
     while (data.remaining() >= SESSION_BYTES) {
       long id = data.readLong("session");
@@ -178,7 +180,7 @@ final class ZabMessageDecoder {
     return sessions;
   }
 
-  private static LoggedTxn txn(QuorumPacket packet, JuteReader data) {
+  private static LoggedTxn decodeTxn(QuorumPacket packet, JuteReader data) {
     LoggedTxn txn = LoggedTxn.read(data);
     if (txn.zxid() != packet.zxid()) {
       throw JuteException.of("packet zxid", packet.zxid(), Long.toString(txn.zxid()));

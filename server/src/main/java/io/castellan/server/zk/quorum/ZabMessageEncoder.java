@@ -32,29 +32,29 @@ final class ZabMessageEncoder {
 
   private void write(ZabMessage message) {
     if (message instanceof ZabMessage.Proposal proposal) {
-      packet(PacketType.PROPOSAL, proposal.txn().zxid(), proposal.txn()::write);
+      writePacket(PacketType.PROPOSAL, proposal.txn().zxid(), proposal.txn()::write);
     } else if (message instanceof ZabMessage.Commit commit) {
-      packet(PacketType.COMMIT, commit.zxid(), null);
+      writePacket(PacketType.COMMIT, commit.zxid(), null);
     } else if (message instanceof ZabMessage.Ack ack) {
-      packet(PacketType.ACK, ack.zxid(), null);
+      writePacket(PacketType.ACK, ack.zxid(), null);
     } else if (message instanceof ZabMessage.Request request) {
-      request(request.request());
+      writeRequest(request.request());
     } else if (message instanceof ZabMessage.Inform inform) {
-      packet(PacketType.INFORM, inform.txn().zxid(), inform.txn()::write);
+      writePacket(PacketType.INFORM, inform.txn().zxid(), inform.txn()::write);
     } else if (message instanceof ZabMessage.Ping ping) {
-      packet(PacketType.PING, ping.zxid(), null);
+      writePacket(PacketType.PING, ping.zxid(), null);
     } else if (message instanceof ZabMessage.PingResponse pingResponse) {
-      packet(PacketType.PING, pingResponse.zxid(), data -> sessions(pingResponse, data));
+      writePacket(PacketType.PING, pingResponse.zxid(), data -> writeSessions(pingResponse, data));
     } else if (message instanceof ZabMessage.SyncRequest sync) {
-      head(PacketType.REQUEST, NO_ZXID);
+      writePacketHeader(PacketType.REQUEST, NO_ZXID);
       int mark = writer.beginLength();
-      requestHead(sync.sessionId(), sync.cxid(), OpCode.SYNC);
+      writeRequestHeader(sync.sessionId(), sync.cxid(), OpCode.SYNC);
       writer.endLength(mark);
       writer.writeInt(NO_LENGTH);
     } else if (message instanceof ZabMessage.SyncResponse) {
-      packet(PacketType.SYNC, 0, null);
+      writePacket(PacketType.SYNC, 0, null);
     } else if (message instanceof ZabMessage.Revalidate revalidate) {
-      packet(
+      writePacket(
           PacketType.REVALIDATE,
           NO_ZXID,
           data -> {
@@ -62,7 +62,7 @@ final class ZabMessageEncoder {
             data.writeInt(revalidate.timeoutMs());
           });
     } else if (message instanceof ZabMessage.RevalidateResponse response) {
-      packet(
+      writePacket(
           PacketType.REVALIDATE,
           NO_ZXID,
           data -> {
@@ -70,10 +70,10 @@ final class ZabMessageEncoder {
             data.writeBoolean(response.valid());
           });
     } else if (message instanceof ZabMessage.CommitAndActivate commit) {
-      packet(
+      writePacket(
           PacketType.COMMIT_AND_ACTIVATE, commit.zxid(), data -> data.writeLong(commit.leader()));
     } else if (message instanceof ZabMessage.InformAndActivate inform) {
-      packet(
+      writePacket(
           PacketType.INFORM_AND_ACTIVATE,
           inform.txn().zxid(),
           data -> {
@@ -88,58 +88,58 @@ final class ZabMessageEncoder {
   /** Writes a message of the discovery or synchronization phase. */
   private void writeSyncPhaseMessage(ZabMessage message) {
     if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
-      packet(
+      writePacket(
           learnerInfo.observer() ? PacketType.OBSERVER_INFO : PacketType.FOLLOWER_INFO,
           Zxid.first(learnerInfo.acceptedEpoch()),
           new LearnerIntroduction(
                   learnerInfo.serverId(), LearnerIntroduction.ZAB_1_0, learnerInfo.configVersion())
               ::write);
     } else if (message instanceof ZabMessage.AckEpoch ackEpoch) {
-      packet(
+      writePacket(
           PacketType.ACK_EPOCH,
           ackEpoch.lastZxid(),
           data -> data.writeInt((int) ackEpoch.currentEpoch()));
-    } else if (message instanceof ZabMessage.LeaderInfo epoch) {
-      packet(
+    } else if (message instanceof ZabMessage.LeaderInfo leaderInfo) {
+      writePacket(
           PacketType.LEADER_INFO,
-          Zxid.first(epoch.epoch()),
+          Zxid.first(leaderInfo.epoch()),
           data -> data.writeInt(LearnerIntroduction.ZAB_1_0));
     } else if (message instanceof ZabMessage.Diff diff) {
-      packet(PacketType.DIFF, diff.zxid(), null);
+      writePacket(PacketType.DIFF, diff.zxid(), null);
     } else if (message instanceof ZabMessage.Trunc truncate) {
-      packet(PacketType.TRUNC, truncate.zxid(), null);
+      writePacket(PacketType.TRUNC, truncate.zxid(), null);
     } else if (message instanceof ZabMessage.Snap snap) {
-      packet(PacketType.SNAP, snap.image().zxid(), null);
+      writePacket(PacketType.SNAP, snap.image().zxid(), null);
     } else if (message instanceof ZabMessage.NewLeader newLeader) {
       byte[] config = newLeader.config().getBytes(StandardCharsets.UTF_8);
-      packet(
+      writePacket(
           PacketType.NEW_LEADER,
           Zxid.first(newLeader.epoch()),
           data -> data.buffer().writeBytes(config));
     } else if (message instanceof ZabMessage.UpToDate) {
-      packet(PacketType.UP_TO_DATE, NO_ZXID, null);
+      writePacket(PacketType.UP_TO_DATE, NO_ZXID, null);
     } else {
       throw new IllegalStateException(
           "Cannot encode message " + message.getClass() + ": unknown type");
     }
   }
 
-  private void request(ZkWriteRequest request) {
-    head(PacketType.REQUEST, NO_ZXID);
+  private void writeRequest(ZkWriteRequest request) {
+    writePacketHeader(PacketType.REQUEST, NO_ZXID);
     int mark = writer.beginLength();
-    requestHead(request.sessionId(), request.cxid(), request.op());
+    writeRequestHeader(request.sessionId(), request.cxid(), request.op());
     LearnerForwardedRequestCodec.write(request.body(), writer);
     writer.endLength(mark);
     writer.writeList(request.identities(), Id::write);
   }
 
-  private void requestHead(long sessionId, int cxid, OpCode op) {
+  private void writeRequestHeader(long sessionId, int cxid, OpCode op) {
     writer.writeLong(sessionId);
     writer.writeInt(cxid);
     writer.writeInt(op.code());
   }
 
-  private static void sessions(ZabMessage.PingResponse pingResponse, JuteWriter data) {
+  private static void writeSessions(ZabMessage.PingResponse pingResponse, JuteWriter data) {
     pingResponse
         .sessions()
         .forEach(
@@ -149,13 +149,13 @@ final class ZabMessageEncoder {
             });
   }
 
-  private void head(PacketType type, long zxid) {
+  private void writePacketHeader(PacketType type, long zxid) {
     writer.writeInt(type.code());
     writer.writeLong(zxid);
   }
 
-  private void packet(PacketType type, long zxid, @Nullable Consumer<JuteWriter> data) {
-    head(type, zxid);
+  private void writePacket(PacketType type, long zxid, @Nullable Consumer<JuteWriter> data) {
+    writePacketHeader(type, zxid);
     if (data == null) {
       writer.writeInt(NO_LENGTH);
     } else {

@@ -40,7 +40,7 @@ final class ConnectRequestHandler {
       reply.close();
       return;
     }
-    int timeoutMs = clients.settings().clampTimeoutMs(request.timeoutMs());
+    int timeoutMs = clients.config().clampTimeoutMs(request.timeoutMs());
     if (request.sessionId() == 0) {
       createSession(timeoutMs, request.readOnly(), reply);
     } else if (ZkSessionPassword.isValid(request.sessionId(), request.password())) {
@@ -51,7 +51,7 @@ final class ConnectRequestHandler {
   }
 
   private @Nullable String rejectionReason(Connect.Request request) {
-    if (!clients.connectionThrottle().tryAdmit(purpose(request), clients.nowMs())) {
+    if (!clients.connectionThrottle().tryAdmit(connectType(request), clients.nowMs())) {
       return "the connection throttle's rate limit is exceeded";
     }
     if (!ensemble.isAcceptingClients()) {
@@ -71,7 +71,7 @@ final class ConnectRequestHandler {
     return null;
   }
 
-  private ZkConnectionThrottle.ConnectType purpose(Connect.Request request) {
+  private ZkConnectionThrottle.ConnectType connectType(Connect.Request request) {
     if (request.sessionId() != 0) {
       return ZkConnectionThrottle.ConnectType.RECONNECT;
     }
@@ -92,7 +92,7 @@ final class ConnectRequestHandler {
         new ZkWriteRequest(
             id, 0, OpCode.CREATE_SESSION, new CreateSession.Request(timeoutMs), List.of());
     ensemble.propose(
-        create, planned -> client.onSessionReady(() -> attach(id, timeoutMs, readOnly, reply)));
+        create, prepared -> client.onSessionReady(() -> attach(id, timeoutMs, readOnly, reply)));
   }
 
   private void resumeSession(Connect.Request request, int timeoutMs, ResponseSlot reply) {

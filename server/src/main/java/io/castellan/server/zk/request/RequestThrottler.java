@@ -16,11 +16,11 @@ import java.util.concurrent.TimeUnit;
  * waited too long fails with THROTTLEDOP (ZOOKEEPER-3243).
  */
 final class RequestThrottler {
-  private final ZooThrottle.Requests settings;
+  private final ZooThrottle.Requests config;
   private final ZkThrottleMetrics metrics;
   private final Deque<QueuedRequest> queued = new ArrayDeque<>();
   private int inFlight;
-  private boolean releasing;
+  private boolean dispatching;
 
   private record QueuedRequest(
       ZkServerConnectionState client, ZkClientRequest request, long enqueuedNanos) {
@@ -29,22 +29,22 @@ final class RequestThrottler {
     }
   }
 
-  RequestThrottler(ZooThrottle.Requests settings, ZkThrottleMetrics metrics) {
-    this.settings = settings;
+  RequestThrottler(ZooThrottle.Requests config, ZkThrottleMetrics metrics) {
+    this.config = config;
     this.metrics = metrics;
   }
 
   /** Dispatches the request, or queues it if the limit has been reached. */
   void onRequest(ZkServerConnectionState client, ZkClientRequest request, long nowNanos) {
-    if (settings.maxUnderWay() <= 0) {
+    if (config.maxUnderWay() <= 0) {
       client.dispatch(request);
       return;
     }
-    if (inFlight >= settings.maxUnderWay()) {
+    if (inFlight >= config.maxUnderWay()) {
       metrics.onWait();
     }
     queued.add(new QueuedRequest(client, request, nowNanos));
-    release(nowNanos);
+    dispatchQueued(nowNanos);
   }
 
   /** Counts a request that bypasses the queue as in flight. */
@@ -54,9 +54,9 @@ final class RequestThrottler {
 
   /** Frees the slot of a dispatched request that has completed or been abandoned. */
   void onFinished(long nowNanos) {
-    if (settings.maxUnderWay() > 0) {
+    if (config.maxUnderWay() > 0) {
       inFlight--;
-      release(nowNanos);
+      dispatchQueued(nowNanos);
     }
   }
 
@@ -64,23 +64,23 @@ final class RequestThrottler {
    * Dispatches queued requests up to the limit. Guards against re-entry, because a read completes
    * during dispatch and calls {@link #onFinished}.
    */
-  private void release(long nowNanos) {
-    if (releasing) {
+  private void dispatchQueued(long nowNanos) {
+    if (dispatching) {
       return;
     }
-    releasing = true;
+    dispatching = true;
     while (!queued.isEmpty()) {
       QueuedRequest next = queued.element();
-      boolean timedOut = settings.checksLatency() && exceedsSessionTimeout(next, nowNanos);
-      boolean stale = timedOut || (settings.checksConnection() && next.client.isDisconnected());
-      if (next.client.isAborted() || (settings.dropsStale() && stale)) {
+      boolean timedOut = config.checksLatency() && exceedsSessionTimeout(next, nowNanos);
+      boolean stale = timedOut || (config.checksConnection() && next.client.isDisconnected());
+      if (next.client.isAborted() || (config.dropsStale() && stale)) {
         queued.remove();
         metrics.onStale(true);
         next.client.discard(next.request);
         if (timedOut) {
           next.client.abort();
         }
-      } else if (inFlight < settings.maxUnderWay()) {
+      } else if (inFlight < config.maxUnderWay()) {
         queued.remove();
         inFlight++;
         if (stale) {
@@ -92,7 +92,7 @@ final class RequestThrottler {
         break;
       }
     }
-    releasing = false;
+    dispatching = false;
   }
 
   private static boolean exceedsSessionTimeout(QueuedRequest queued, long nowNanos) {
@@ -103,8 +103,8 @@ final class RequestThrottler {
   private ZkClientRequest rejectIfOverdue(QueuedRequest queued, long nowNanos) {
     ZkClientRequest request = queued.request;
     boolean overdue =
-        settings.maxWaitMs() > 0
-            && queued.waitedMs(nowNanos) > settings.maxWaitMs()
+        config.maxWaitMs() > 0
+            && queued.waitedMs(nowNanos) > config.maxWaitMs()
             && request.op() != OpCode.PING
             && request.op() != OpCode.CLOSE_SESSION
             // a request that is already rejected keeps its own error, which may close the

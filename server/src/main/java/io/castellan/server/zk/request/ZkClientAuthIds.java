@@ -26,19 +26,19 @@ final class ZkClientAuthIds {
     LIMIT_EXCEEDED
   }
 
-  private final ZkSessionAuthThrottleConfig settings;
+  private final ZkSessionAuthThrottleConfig config;
   private final String ip;
-  private List<Id> all;
+  private List<Id> ids;
 
-  ZkClientAuthIds(ZkSessionAuthThrottleConfig settings, String ip) {
-    this.settings = settings;
+  ZkClientAuthIds(ZkSessionAuthThrottleConfig config, String ip) {
+    this.config = config;
     this.ip = ip;
-    this.all = List.of(new Id(IpAuthScheme.NAME, ip));
+    this.ids = List.of(new Id(IpAuthScheme.NAME, ip));
   }
 
   /** Returns the current ids as an immutable list. */
   List<Id> all() {
-    return all;
+    return ids;
   }
 
   /** Returns the client's details for the audit log. */
@@ -48,10 +48,10 @@ final class ZkClientAuthIds {
 
   /** Authenticates the credentials of an auth request and adds the resulting ids. */
   Result authenticate(String schemeName, byte @Nullable [] credentials) {
-    ZkAuthScheme scheme = settings.acls().schemes().find(schemeName);
+    ZkAuthScheme scheme = config.acls().schemes().find(schemeName);
     if (scheme instanceof X509AuthScheme) {
       // The TLS handshake has verified the certificate and added its subject.
-      boolean hasCertificate = all.stream().anyMatch(id -> id.scheme().equals(X509AuthScheme.NAME));
+      boolean hasCertificate = ids.stream().anyMatch(id -> id.scheme().equals(X509AuthScheme.NAME));
       return hasCertificate ? Result.AUTHENTICATED : Result.FAILED;
     }
     List<Id> newIds = scheme == null ? null : scheme.authenticate(credentials, ip);
@@ -59,10 +59,10 @@ final class ZkClientAuthIds {
       return scheme instanceof EnsembleAuthScheme ? Result.WRONG_ENSEMBLE : Result.FAILED;
     }
     List<Id> combined = with(newIds);
-    if (combined.size() > all.size() && exceedsLimits(combined)) {
+    if (combined.size() > ids.size() && exceedsLimits(combined)) {
       return Result.LIMIT_EXCEEDED;
     }
-    all = combined;
+    ids = combined;
     return Result.AUTHENTICATED;
   }
 
@@ -72,20 +72,20 @@ final class ZkClientAuthIds {
       bytes +=
           Id.MIN_BYTES + id.scheme().length() + id.id().getBytes(StandardCharsets.UTF_8).length;
     }
-    return identities.size() > settings.limits().maxIdentities()
-        || bytes > settings.limits().maxIdentityBytes();
+    return identities.size() > config.limits().maxIdentities()
+        || bytes > config.limits().maxIdentityBytes();
   }
 
   /** Adds ids from TLS or SASL, ignoring duplicates. */
   void add(List<Id> newIds) {
-    all = with(newIds);
+    ids = with(newIds);
   }
 
   private List<Id> with(List<Id> newIds) {
-    if (all.containsAll(newIds)) {
-      return all;
+    if (ids.containsAll(newIds)) {
+      return ids;
     }
-    List<Id> combined = new ArrayList<>(all);
+    List<Id> combined = new ArrayList<>(ids);
     for (Id id : newIds) {
       if (!combined.contains(id)) {
         combined.add(id);
@@ -98,12 +98,12 @@ final class ZkClientAuthIds {
    * Returns whether the client has authenticated with one of the required schemes, if there are
    * any.
    */
-  boolean satisfyRequiredSchemes() {
-    List<String> required = settings.requiredSchemes();
+  boolean hasRequiredScheme() {
+    List<String> required = config.requiredSchemes();
     if (required.isEmpty()) {
       return true;
     }
-    for (Id id : all) {
+    for (Id id : ids) {
       if (required.contains(id.scheme())) {
         return true;
       }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ZkServerConnectionRegistry implements ConnectedClients {
   private final ZkWritePipeline ensemble;
-  private final ZkSessionAuthThrottleConfig settings;
+  private final ZkSessionAuthThrottleConfig config;
   private final SessionIdGenerator sessionIds;
   private final ZkRequestProcessingMetrics metrics;
   private final ZkOutstandingRequestCounter outstanding;
@@ -36,7 +36,7 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
   private final RequestThrottler requestThrottle;
   private final Set<ZkServerConnectionState> all = new LinkedHashSet<>();
   private final Map<Long, ZkServerConnectionState> bySession = new HashMap<>();
-  private final ZkWriteForwardingPolicy localRequestRules;
+  private final ZkWriteForwardingPolicy forwardingPolicy;
   private final ZnodeAclDecisionCache aclCache;
   private ZkSessionAttachListener attachListener = ZkSessionAttachListener.NONE;
   private @Nullable ZkAuditLogger audit;
@@ -49,23 +49,21 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
    * @param sessionIds generates the ids of new sessions
    */
   public ZkServerConnectionRegistry(
-      ZkWritePipeline ensemble,
-      ZkSessionAuthThrottleConfig settings,
-      SessionIdGenerator sessionIds) {
+      ZkWritePipeline ensemble, ZkSessionAuthThrottleConfig config, SessionIdGenerator sessionIds) {
     this.ensemble = ensemble;
-    this.settings = settings;
-    this.aclCache = new ZnodeAclDecisionCache(settings.acls());
+    this.config = config;
+    this.aclCache = new ZnodeAclDecisionCache(config.acls());
     this.sessionIds = sessionIds;
     this.connectionThrottle =
         new ZkConnectionThrottle(
-            settings.throttle().connections(),
+            config.throttle().connections(),
             () -> ThreadLocalRandom.current().nextDouble(),
             ensemble.lane().clock().monotonicMs());
     this.requestThrottle =
-        new RequestThrottler(settings.throttle().requests(), ensemble.throttleMetrics());
-    this.outstanding = new ZkOutstandingRequestCounter(settings.throttle().large());
+        new RequestThrottler(config.throttle().requests(), ensemble.throttleMetrics());
+    this.outstanding = new ZkOutstandingRequestCounter(config.throttle().large());
     this.metrics = ensemble.metrics();
-    this.localRequestRules = new ZkWriteForwardingPolicy(ensemble, settings.localSessions());
+    this.forwardingPolicy = new ZkWriteForwardingPolicy(ensemble, config.localSessions());
     ensemble.lane().onDrained(this::onDrained);
   }
 
@@ -137,8 +135,8 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
     return ensemble;
   }
 
-  ZkSessionAuthThrottleConfig settings() {
-    return settings;
+  ZkSessionAuthThrottleConfig config() {
+    return config;
   }
 
   /**
@@ -155,15 +153,15 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
 
   /** Returns whether new sessions are local to this server. */
   boolean createsLocalSessions() {
-    return ensemble.isReadOnly() || settings.localSessions() != LocalSessions.OFF;
+    return ensemble.isReadOnly() || config.localSessions() != LocalSessions.OFF;
   }
 
   ZnodeAclDecisionCache aclCache() {
     return aclCache;
   }
 
-  ZkWriteForwardingPolicy localRequestRules() {
-    return localRequestRules;
+  ZkWriteForwardingPolicy forwardingPolicy() {
+    return forwardingPolicy;
   }
 
   /** Returns the count and size of the requests awaiting a response. */

@@ -97,7 +97,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
     this.remoteAddress = remoteAddress;
     this.clients = clients;
     this.ensemble = clients.ensemble();
-    this.identities = new ZkClientAuthIds(clients.settings(), ip);
+    this.identities = new ZkClientAuthIds(clients.config(), ip);
     this.stats = new ZkConnectionStats(ensemble.lane().clock().wallClockMs());
   }
 
@@ -114,11 +114,11 @@ public final class ZkServerConnectionState implements ServerWatcher {
    */
   public void onTlsEstablished(@Nullable X500Principal subject) {
     secure = true;
-    ZkAuthScheme scheme = clients.settings().acls().schemes().find(X509AuthScheme.NAME);
-    if (subject == null || !(scheme instanceof X509AuthScheme certificates)) {
+    ZkAuthScheme scheme = clients.config().acls().schemes().find(X509AuthScheme.NAME);
+    if (subject == null || !(scheme instanceof X509AuthScheme x509Scheme)) {
       return;
     }
-    List<Id> ids = certificates.identities(subject);
+    List<Id> ids = x509Scheme.identities(subject);
     identities.add(ids);
     for (Id id : ids) {
       log.info(
@@ -193,12 +193,12 @@ public final class ZkServerConnectionState implements ServerWatcher {
     } else if (request.op() == OpCode.AUTH) {
       clients.requestThrottle().onUnthrottledRequest();
       dispatch(request);
-    } else if (!identities.satisfyRequiredSchemes()) {
+    } else if (!identities.hasRequiredScheme()) {
       clients.outstanding().onCompleted(request.bytes());
       log.warn(
           "Closing connection because the client has not authenticated with a required scheme"
               + " requiredSchemes={} session=0x{} client={}",
-          clients.settings().requiredSchemes(),
+          clients.config().requiredSchemes(),
           sessionIdHex(),
           remoteAddress);
       sendErrorAndClose(
@@ -264,7 +264,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
       }
     } else if (currentSession == null) {
       pending.add(new PendingEntry.QueuedRead(request, false));
-    } else if (clients.localRequestRules().handlesLocally(request, currentSession)) {
+    } else if (clients.forwardingPolicy().handlesLocally(request, currentSession)) {
       processInOrder(request, currentSession);
     } else if (request.handler() instanceof ZkWriteRequestHandler) {
       write(request, currentSession);
@@ -281,7 +281,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
   private void processInOrder(ZkClientRequest request, TrackedZkSession currentSession) {
     if (!pending.isEmpty()) {
       pending.add(new PendingEntry.QueuedRead(request, currentSession.isClosing()));
-    } else if (clients.localRequestRules().handlesLocally(request, currentSession)) {
+    } else if (clients.forwardingPolicy().handlesLocally(request, currentSession)) {
       processLocally(request, currentSession);
     } else {
       read(request, currentSession.isClosing());
@@ -305,7 +305,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
    * leader.
    */
   private void processLocally(ZkClientRequest request, TrackedZkSession currentSession) {
-    reply(request, clients.localRequestRules().responseFor(request));
+    reply(request, clients.forwardingPolicy().responseFor(request));
     if (request.op() == OpCode.CLOSE_SESSION) {
       ensemble.endLocalSession(currentSession);
     }
@@ -347,8 +347,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     }
 
     @Override
-    public void onApplied(PreparedZkTxn planned) {
-      ZkServerConnectionState.this.onApplied(request, authIds, planned);
+    public void onApplied(PreparedZkTxn prepared) {
+      ZkServerConnectionState.this.onApplied(request, authIds, prepared);
     }
 
     @Override
@@ -380,17 +380,17 @@ public final class ZkServerConnectionState implements ServerWatcher {
     }
   }
 
-  private void onApplied(ZkClientRequest request, List<Id> authIds, PreparedZkTxn planned) {
+  private void onApplied(ZkClientRequest request, List<Id> authIds, PreparedZkTxn prepared) {
     removeCompletedWrite(request);
-    if (isSessionMoved(planned.txn().txn())) {
+    if (isSessionMoved(prepared.txn().txn())) {
       onSessionMoved(request);
       return;
     }
     ZkResponseBody body;
     try {
-      auditWrite(request, authIds, planned);
-      ZnodeQuotaViolationCounter.count(request.body(), planned, clients.metrics());
-      body = responseOf(request, planned);
+      auditWrite(request, authIds, prepared);
+      ZnodeQuotaViolationCounter.count(request.body(), prepared, clients.metrics());
+      body = responseOf(request, prepared);
     } catch (RuntimeException e) {
       // The write is committed, so an error response would be wrong. Closing the connection signals
       // to the client that the outcome is unknown.
@@ -398,7 +398,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
           "Failed to build the response to a committed write; closing the connection op={}"
               + " zxid=0x{} session=0x{} client={}",
           request.op(),
-          Long.toHexString(planned.zxid()),
+          Long.toHexString(prepared.zxid()),
           sessionIdHex(),
           remoteAddress,
           e);
@@ -409,12 +409,12 @@ public final class ZkServerConnectionState implements ServerWatcher {
     processQueuedReads();
   }
 
-  private static ZkResponseBody responseOf(ZkClientRequest request, PreparedZkTxn planned) {
-    if (planned.txn().txn() instanceof ErrorTxn error) {
+  private static ZkResponseBody responseOf(ZkClientRequest request, PreparedZkTxn prepared) {
+    if (prepared.txn().txn() instanceof ErrorTxn error) {
       KeeperError code = KeeperError.fromCode(error.err());
       return ZkResponseBody.error(code == null ? KeeperError.SYSTEM_ERROR : code);
     }
-    return invokeHandler(request, planned);
+    return invokeHandler(request, prepared);
   }
 
   /**
@@ -451,7 +451,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
     TrackedZkSession currentSession = session;
     while (currentSession != null && pending.peek() instanceof PendingEntry.QueuedRead next) {
       pending.remove();
-      if (clients.localRequestRules().handlesLocally(next.request, currentSession)) {
+      if (clients.forwardingPolicy().handlesLocally(next.request, currentSession)) {
         processLocally(next.request, currentSession);
       } else {
         read(next.request, next.sessionClosing);
@@ -459,7 +459,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
     }
   }
 
-  private void auditWrite(ZkClientRequest request, List<Id> authIds, PreparedZkTxn planned) {
+  private void auditWrite(ZkClientRequest request, List<Id> authIds, PreparedZkTxn prepared) {
     ZkAuditLogger audit = clients.audit();
     TrackedZkSession currentSession = session;
     if (audit != null && currentSession != null) {
@@ -467,7 +467,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
           identities.auditRequester(currentSession.id(), authIds),
           request.op(),
           request.body(),
-          planned);
+          prepared);
     }
   }
 
@@ -491,9 +491,9 @@ public final class ZkServerConnectionState implements ServerWatcher {
 
   // the body was decoded by request.handler(), so its type matches
   @SuppressWarnings("unchecked")
-  private static ZkResponseBody invokeHandler(ZkClientRequest request, PreparedZkTxn planned) {
+  private static ZkResponseBody invokeHandler(ZkClientRequest request, PreparedZkTxn prepared) {
     return ((ZkWriteRequestHandler<Object>) request.handler())
-        .buildResponse(request.body(), planned);
+        .buildResponse(request.body(), prepared);
   }
 
   private void reply(ZkClientRequest request, ZkResponseBody body) {
@@ -513,8 +513,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     ZkResponseFrame response = new ZkResponseFrame(xid, zxid, body);
     boolean closeAfterResponse =
         request.op() == OpCode.CLOSE_SESSION
-            || (request.handler() instanceof ZkRejectedRequestHandler refusal
-                && refusal.closesConnection())
+            || (request.handler() instanceof ZkRejectedRequestHandler rejection
+                && rejection.closesConnection())
             || (request.op() == OpCode.AUTH && body.error() != KeeperError.OK);
     if (closeAfterResponse) {
       closing = true;
@@ -611,7 +611,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
               "Closing connection because authentication failed scheme={} enabledSchemes={}"
                   + " session=0x{} client={}",
               JuteNullStringMarker.printable(scheme),
-              clients.settings().acls().schemes(),
+              clients.config().acls().schemes(),
               sessionIdHex(),
               remoteAddress);
       case WRONG_ENSEMBLE -> {
@@ -641,7 +641,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
   }
 
   public ZkRequestLimits limits() {
-    return clients.settings().limits();
+    return clients.config().limits();
   }
 
   /** Adds a znode read to the per-namespace metrics. */
@@ -709,7 +709,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
    */
   public long deadlineMs() {
     return session == null
-        ? connectedMs + clients.settings().sessionlessTimeoutMs()
+        ? connectedMs + clients.config().sessionlessTimeoutMs()
         : session.deadlineMs();
   }
 

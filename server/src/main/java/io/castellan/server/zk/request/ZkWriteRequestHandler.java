@@ -12,5 +12,5 @@ public non-sealed interface ZkWriteRequestHandler<R> extends ZkRequestHandler<R>
    * Builds the response after the request's transaction was applied successfully. Called on the
    * ensemble lane.
    */
-  ZkResponseBody buildResponse(R request, PreparedZkTxn planned);
+  ZkResponseBody buildResponse(R request, PreparedZkTxn prepared);
 }

@@ -17,8 +17,8 @@ final class ZnodeQuotaViolationCounter {
   private ZnodeQuotaViolationCounter() {}
 
   /** Counts the write, or each operation of a multi, if it failed with QUOTAEXCEEDED. */
-  static void count(Object request, PreparedZkTxn planned, ZkRequestProcessingMetrics metrics) {
-    Txn txn = planned.txn().txn();
+  static void count(Object request, PreparedZkTxn prepared, ZkRequestProcessingMetrics metrics) {
+    Txn txn = prepared.txn().txn();
     if (isQuotaExceeded(txn)) {
       count(request, metrics);
     } else if (txn instanceof MultiTxn multiTxn && request instanceof Multi.Request multi) {

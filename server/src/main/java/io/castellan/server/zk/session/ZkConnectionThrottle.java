@@ -22,7 +22,7 @@ public final class ZkConnectionThrottle {
     RECONNECT
   }
 
-  private final ZooThrottle.Connections settings;
+  private final ZooThrottle.Connections config;
   private final DoubleSupplier random;
   private int tokens;
   private long lastFillMs;
@@ -35,10 +35,10 @@ public final class ZkConnectionThrottle {
    * @param random supplies values from 0 inclusive to 1 exclusive
    * @param nowMs the current monotonic time
    */
-  public ZkConnectionThrottle(ZooThrottle.Connections settings, DoubleSupplier random, long nowMs) {
-    this.settings = settings;
+  public ZkConnectionThrottle(ZooThrottle.Connections config, DoubleSupplier random, long nowMs) {
+    this.config = config;
     this.random = random;
-    this.tokens = settings.tokens();
+    this.tokens = config.tokens();
     this.lastFillMs = nowMs;
     this.freezeStartMs = nowMs;
   }
@@ -49,18 +49,18 @@ public final class ZkConnectionThrottle {
    * @param nowMs the current monotonic time
    */
   public boolean tryAdmit(ConnectType connectType, long nowMs) {
-    if (settings.tokens() <= 0) {
+    if (config.tokens() <= 0) {
       return true;
     }
     refill(nowMs);
-    if (settings.freezeTimeMs() != -1 && shouldDropRandomly(nowMs)) {
+    if (config.freezeTimeMs() != -1 && shouldDropRandomly(nowMs)) {
       return false;
     }
     int cost =
         switch (connectType) {
-          case NEW_GLOBAL_SESSION -> settings.openCost();
-          case NEW_LOCAL_SESSION -> settings.openLocalCost();
-          case RECONNECT -> settings.resumeCost();
+          case NEW_GLOBAL_SESSION -> config.openCost();
+          case NEW_LOCAL_SESSION -> config.openLocalCost();
+          case RECONNECT -> config.resumeCost();
         };
     if (tokens < cost) {
       freezeStartMs = nowMs;
@@ -72,20 +72,20 @@ public final class ZkConnectionThrottle {
 
   private void refill(long nowMs) {
     long elapsedMs = nowMs - lastFillMs;
-    if (elapsedMs > settings.fillTimeMs()) {
-      long added = elapsedMs * settings.fillCount() / Math.max(1, settings.fillTimeMs());
-      tokens = (int) Math.min(settings.tokens(), tokens + added);
+    if (elapsedMs > config.fillTimeMs()) {
+      long added = elapsedMs * config.fillCount() / Math.max(1, config.fillTimeMs());
+      tokens = (int) Math.min(config.tokens(), tokens + added);
       lastFillMs = nowMs;
     }
   }
 
   private boolean shouldDropRandomly(long nowMs) {
-    if (nowMs - freezeStartMs > settings.freezeTimeMs()) {
-      int deficit = settings.tokens() - tokens;
-      if (deficit == settings.tokens()) {
-        dropProbability = Math.min(1, dropProbability + settings.dropIncrease());
-      } else if (deficit <= Math.round(settings.tokens() * settings.decreaseRatio())) {
-        dropProbability = Math.max(0, dropProbability - settings.dropDecrease());
+    if (nowMs - freezeStartMs > config.freezeTimeMs()) {
+      int deficit = config.tokens() - tokens;
+      if (deficit == config.tokens()) {
+        dropProbability = Math.min(1, dropProbability + config.dropIncrease());
+      } else if (deficit <= Math.round(config.tokens() * config.decreaseRatio())) {
+        dropProbability = Math.max(0, dropProbability - config.dropDecrease());
       }
       freezeStartMs = nowMs;
     }
@@ -94,7 +94,7 @@ public final class ZkConnectionThrottle {
 
   /** Returns the number of tokens missing from the bucket. */
   public int tokenDeficit() {
-    return settings.tokens() - tokens;
+    return config.tokens() - tokens;
   }
 
   /** Returns the current probability, from 0 to 1, that a connect request is dropped at random. */

@@ -34,7 +34,7 @@ record DataTreeSnapshotSource(ZkSnapshotState image) implements ZkSnapshotSource
 
   @Override
   public @Nullable TxnDigest digest() {
-    return image.tree().rules().digestEnabled()
+    return image.tree().options().digestEnabled()
         ? new TxnDigest(TxnDigest.VERSION, image.tree().digest())
         : null;
   }

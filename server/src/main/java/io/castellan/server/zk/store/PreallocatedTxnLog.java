@@ -75,13 +75,13 @@ final class PreallocatedTxnLog {
    * Renames the file to a log name and opens it, or returns null if it was deleted. Called on the
    * txnlog lane.
    */
-  @Nullable AppendOnlyFile take(Path name) {
+  @Nullable AppendOnlyFile take(Path target) {
     zeroedBytes = 0;
     requested = false;
     try {
-      return AppendOnlyFile.recycle(path, name);
+      return AppendOnlyFile.recycle(path, target);
     } catch (StorageException e) {
-      if (Files.notExists(path) && Files.notExists(name)) {
+      if (Files.notExists(path) && Files.notExists(target)) {
         log.warn(
             "The spare file preallocated for the next ZooKeeper transaction log was deleted; no"
                 + " data was lost, and a new file is used file={}",

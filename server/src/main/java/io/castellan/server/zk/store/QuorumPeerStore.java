@@ -17,7 +17,7 @@ public final class QuorumPeerStore {
   private final ZkDataDirLayout layout;
   private final ZkRecoveryConfig config;
   private final LongSupplier nanoTime;
-  private final Consumer<ZkSnapshotState> snapshots;
+  private final Consumer<ZkSnapshotState> snapshotWriter;
   private final ZabEpochFiles epochs;
   private final RequiredSnapshotAndLogTracker recoveryFiles;
   private final UnmountedDataDirDetector volumes;
@@ -25,20 +25,20 @@ public final class QuorumPeerStore {
   /**
    * Creates the store.
    *
-   * @param snapshots writes and fsyncs a snapshot
+   * @param snapshotWriter writes and fsyncs a snapshot
    */
   QuorumPeerStore(
       ZkDataDirLayout layout,
       ZkRecoveryConfig config,
       LongSupplier nanoTime,
-      Consumer<ZkSnapshotState> snapshots,
+      Consumer<ZkSnapshotState> snapshotWriter,
       TxnLog txnLog) {
     this.volumes = txnLog.volumes();
     this.recoveryFiles = txnLog.recoveryFiles();
     this.layout = layout;
     this.config = config;
     this.nanoTime = nanoTime;
-    this.snapshots = snapshots;
+    this.snapshotWriter = snapshotWriter;
     this.epochs = new ZabEpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
   }
 
@@ -74,21 +74,21 @@ public final class QuorumPeerStore {
   /**
    * Discards all transactions after {@code zxid}.
    *
-   * @param empty the tree into which the remaining state is loaded
+   * @param tree the tree into which the remaining state is loaded
    * @throws StorageException if the disk fails, or the remaining history does not end at that zxid
    */
-  public void truncate(long zxid, ZnodeTree empty) {
+  public void truncate(long zxid, ZnodeTree tree) {
     TxnLogTruncator.truncate(layout, zxid, config.maxLengthBytes());
-    new ZkDataRecovery(layout, config, nanoTime).recover(new DigestVerifyingDataTreeLoader(empty));
-    recoveryFiles.rescan(layout, empty.lastZxid());
+    new ZkDataRecovery(layout, config, nanoTime).recover(new DigestVerifyingDataTreeLoader(tree));
+    recoveryFiles.rescan(layout, tree.lastZxid());
     boolean isEpochStart = zxid == Zxid.first(Zxid.epoch(zxid));
-    if (empty.lastZxid() != zxid && !isEpochStart) {
+    if (tree.lastZxid() != zxid && !isEpochStart) {
       throw StorageException.invalidState(
           layout.logDirectory(),
           "cannot truncate the transaction log to zxid "
               + Zxid.hex(zxid)
               + " because the log does not contain it; the previous zxid is "
-              + Zxid.hex(empty.lastZxid())
+              + Zxid.hex(tree.lastZxid())
               + ". Move this server's version-2 directories away to resync it from the leader");
     }
   }
@@ -103,7 +103,7 @@ public final class QuorumPeerStore {
     volumes.ensureDirectories();
     TxnLogTruncator.truncateLogs(layout, image.zxid(), config.maxLengthBytes());
     List<ZkDataDirLayout.ZxidFile> oldSnapshots = layout.snapshots();
-    snapshots.accept(image);
+    snapshotWriter.accept(image);
     TxnLogTruncator.deleteLogs(layout);
     TxnLogTruncator.deleteSnapshots(oldSnapshots, image.zxid());
     recoveryFiles.rescan(layout, image.zxid());

@@ -49,11 +49,11 @@ public final class SnapshotAndLogPurger {
    */
   public static List<ZkDataDirLayout.ZxidFile> obsolete(ZkDataDirLayout layout, int retainCount) {
     List<ZkDataDirLayout.ZxidFile> snapshots = layout.snapshots();
-    int drop = firstToKeep(snapshots, Math.max(retainCount, MIN_RETAIN_COUNT));
-    if (drop <= 0) {
+    int firstKeptIndex = firstToKeep(snapshots, Math.max(retainCount, MIN_RETAIN_COUNT));
+    if (firstKeptIndex <= 0) {
       return List.of();
     }
-    long oldestKept = snapshots.get(drop).zxid();
+    long oldestKept = snapshots.get(firstKeptIndex).zxid();
     List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     int firstNeeded = 0;
     for (int i = 0; i < logs.size() && logs.get(i).zxid() <= oldestKept; i++) {
@@ -61,7 +61,7 @@ public final class SnapshotAndLogPurger {
       // (ZOOKEEPER-1797).
       firstNeeded = i;
     }
-    List<ZkDataDirLayout.ZxidFile> obsolete = new ArrayList<>(snapshots.subList(0, drop));
+    List<ZkDataDirLayout.ZxidFile> obsolete = new ArrayList<>(snapshots.subList(0, firstKeptIndex));
     obsolete.addAll(logs.subList(0, firstNeeded));
     return obsolete;
   }

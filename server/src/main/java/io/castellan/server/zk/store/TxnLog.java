@@ -216,14 +216,15 @@ public final class TxnLog implements ZkTxnLogWriter {
    * Adds the batch marker to an entry that extends beyond the first page of its fsync batch,
    * because pages can reach the disk in any order. See {@link TxnLogTornWriteDetector}.
    *
-   * @param first the entry's start position in the file
-   * @param last the position of its end byte without the marker
+   * @param startPosition the entry's start position in the file
+   * @param endPosition the position of its end byte without the marker
    */
-  private void markIfOnLaterPage(long first, long last) {
+  private void markIfOnLaterPage(long startPosition, long endPosition) {
     if (batchPage < 0) {
-      batchPage = first / TxnLogFormat.PAGE_BYTES;
+      batchPage = startPosition / TxnLogFormat.PAGE_BYTES;
     }
-    if (last / TxnLogFormat.PAGE_BYTES > batchPage && batchCount <= TxnLogFormat.MAX_BATCH_INDEX) {
+    if (endPosition / TxnLogFormat.PAGE_BYTES > batchPage
+        && batchCount <= TxnLogFormat.MAX_BATCH_INDEX) {
       buffer.writeByte(TxnLogFormat.LATER_PAGE_MARKER).writeShort(batchCount);
     }
     batchCount++;
@@ -295,11 +296,11 @@ public final class TxnLog implements ZkTxnLogWriter {
     if (!config.forceSync()) {
       return;
     }
-    long before = nanoTime.getAsLong();
+    long startNanos = nanoTime.getAsLong();
     current.fsync(false);
     batchPage = -1;
     batchCount = 0;
-    long tookMs = TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - before);
+    long tookMs = TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startNanos);
     boolean slow = tookMs > config.fsyncWarnMs();
     metrics.onFsync(tookMs, slow);
     if (slow) {

@@ -115,9 +115,9 @@ public final class TxnLogFileReader implements AutoCloseable {
       return end("entry end byte: " + (endByte & 0xff) + " (expected: 66)");
     }
     ByteBuf txnBytes = entry.slice(TxnLogFormat.PREFIX_BYTES, length);
-    long found = TxnLogFormat.checksum(txnBytes);
-    if (found != checksum) {
-      String problem = "CRC check failed: " + found + " (expected: " + checksum + ")";
+    long actualChecksum = TxnLogFormat.checksum(txnBytes);
+    if (actualChecksum != checksum) {
+      String problem = "CRC check failed: " + actualChecksum + " (expected: " + checksum + ")";
       if (newest && tornBatchDetector.isTornChecksumFailure(position, length, missingZxid())) {
         ended = true;
         tailProblem = problem;
@@ -125,11 +125,11 @@ public final class TxnLogFileReader implements AutoCloseable {
       }
       throw corrupt(position, problem);
     }
-    Entry read = new Entry(position, txnBytes.getLong(TxnLogFormat.ZXID_POSITION), txnBytes);
+    Entry validEntry = new Entry(position, txnBytes.getLong(TxnLogFormat.ZXID_POSITION), txnBytes);
     position += TxnLogFormat.OVERHEAD_BYTES + length;
-    lastZxid = read.zxid();
+    lastZxid = validEntry.zxid();
     entryCount++;
-    return read;
+    return validEntry;
   }
 
   /** Decodes an entry of this file. */

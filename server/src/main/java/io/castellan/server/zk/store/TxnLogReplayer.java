@@ -25,7 +25,7 @@ final class TxnLogReplayer {
   private static final int CHUNK_BYTES = 1 << 18;
   private static final int EPOCH_SHIFT = 32;
 
-  private final SnapshotAndTxnVisitor sink;
+  private final SnapshotAndTxnVisitor visitor;
   private final int maxLengthBytes;
   private final LongSupplier nanoTime;
   private long lastZxid;
@@ -34,8 +34,8 @@ final class TxnLogReplayer {
   private @Nullable Path previousFile;
 
   TxnLogReplayer(
-      SnapshotAndTxnVisitor sink, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
-    this.sink = sink;
+      SnapshotAndTxnVisitor visitor, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
+    this.visitor = visitor;
     this.maxLengthBytes = maxLengthBytes;
     this.lastZxid = snapshotZxid;
     this.nanoTime = nanoTime;
@@ -69,7 +69,7 @@ final class TxnLogReplayer {
           if (reader.entryCount() == 1) {
             checkNoGap(file, entry.zxid());
           }
-          sink.replay(reader.decode(entry));
+          visitor.replay(reader.decode(entry));
           lastZxid = entry.zxid();
           replayedCount++;
           logProgress(file);

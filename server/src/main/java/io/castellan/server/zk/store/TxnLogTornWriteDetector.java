@@ -68,11 +68,12 @@ final class TxnLogTornWriteDetector {
     if (next >= 0) {
       return isTornBatch(damagePosition, next, missingZxid);
     }
-    long last = damagePosition + TxnLogFormat.PREFIX_BYTES + length - TxnLogFormat.MARKER_BYTES;
-    ByteBuf mark = file.slice(last, TxnLogFormat.MARKER_BYTES);
+    long markerPosition =
+        damagePosition + TxnLogFormat.PREFIX_BYTES + length - TxnLogFormat.MARKER_BYTES;
+    ByteBuf mark = file.slice(markerPosition, TxnLogFormat.MARKER_BYTES);
     return mark != null
         && mark.getByte(0) == TxnLogFormat.LATER_PAGE_MARKER
-        && hasZeroedSector(damagePosition, last);
+        && hasZeroedSector(damagePosition, markerPosition);
   }
 
   /**
@@ -94,14 +95,14 @@ final class TxnLogTornWriteDetector {
     return false;
   }
 
-  private int lengthAt(long entry) {
-    ByteBuf prefix = file.slice(entry, TxnLogFormat.PREFIX_BYTES);
+  private int lengthAt(long entryPosition) {
+    ByteBuf prefix = file.slice(entryPosition, TxnLogFormat.PREFIX_BYTES);
     return prefix == null ? 0 : prefix.getInt(Long.BYTES);
   }
 
   /** Returns whether the entry has the marker and its batch started at or before {@code zxid}. */
-  private boolean isInBatchOf(long zxid, long entry, int length) {
-    ByteBuf txnBytes = file.slice(entry + TxnLogFormat.PREFIX_BYTES, length);
+  private boolean isInBatchOf(long zxid, long entryPosition, int length) {
+    ByteBuf txnBytes = file.slice(entryPosition + TxnLogFormat.PREFIX_BYTES, length);
     if (txnBytes == null) {
       return false;
     }

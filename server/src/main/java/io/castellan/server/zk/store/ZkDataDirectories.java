@@ -69,8 +69,8 @@ public final class ZkDataDirectories implements AutoCloseable {
             disk.forceSync(),
             disk.fsyncWarningMs());
     this.snapshotConfig = ZkSnapshotConfig.of(disk);
-    this.txnLog = new TxnLog(layout, config, clock::nanoTime, metrics.log());
-    this.metrics = metrics.store();
+    this.txnLog = new TxnLog(layout, config, clock::nanoTime, metrics.txnLog());
+    this.metrics = metrics.snapshots();
   }
 
   /**
@@ -252,15 +252,15 @@ public final class ZkDataDirectories implements AutoCloseable {
     Path renamed =
         file.resolveSibling(
             file.getFileName() + IncompleteZkSnapshotDetector.detectCompression(file).suffix());
-    DigestVerifyingDataTreeLoader sink = new DigestVerifyingDataTreeLoader(tree);
+    DigestVerifyingDataTreeLoader loader = new DigestVerifyingDataTreeLoader(tree);
     DurableFileOps.rename(file, renamed);
     try {
       ZkSnapshotReader.read(
-          new ZkDataDirLayout.ZxidFile(renamed, 0), sink, MAX_RECORD_BYTES, clock::nanoTime);
+          new ZkDataDirLayout.ZxidFile(renamed, 0), loader, MAX_RECORD_BYTES, clock::nanoTime);
     } finally {
       DurableFileOps.delete(renamed);
     }
-    if (!sink.lastZxidKnown()) {
+    if (!loader.lastZxidKnown()) {
       throw new JuteException(
           "The snapshot does not end with its last processed zxid, which ZooKeeper 3.9 and later"
               + " write");

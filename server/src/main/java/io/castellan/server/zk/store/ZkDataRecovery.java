@@ -59,31 +59,31 @@ public final class ZkDataRecovery {
    * @throws StorageException if the directory cannot be read, or transactions are corrupt or
    *     missing; the message gives the file and position
    */
-  public Result recover(SnapshotAndTxnVisitor sink) {
+  public Result recover(SnapshotAndTxnVisitor visitor) {
     long startNanos = nanoTime.getAsLong();
     layout.deleteUnfinished();
-    ZkDataDirLayout.@Nullable ZxidFile snapshot = loadSnapshot(sink);
+    ZkDataDirLayout.@Nullable ZxidFile snapshot = loadSnapshot(visitor);
     long loadedNanos = nanoTime.getAsLong();
     List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     if (snapshot == null && !config.trustEmptySnapshot()) {
       checkNoLogsWithoutSnapshot(logs);
     }
     long snapshotZxid = snapshot == null ? 0 : snapshot.zxid();
-    TxnLogReplayer replay =
-        new TxnLogReplayer(sink, config.maxLengthBytes(), snapshotZxid, nanoTime);
-    replay.replay(logs);
-    warnIfBehindSnapshot(replay.lastZxid());
+    TxnLogReplayer replayer =
+        new TxnLogReplayer(visitor, config.maxLengthBytes(), snapshotZxid, nanoTime);
+    replayer.replay(logs);
+    warnIfBehindSnapshot(replayer.lastZxid());
     long endNanos = nanoTime.getAsLong();
     log.info(
         "Recovered the ZooKeeper data tree snapshot={} zxid=0x{} transactions={} ms={}",
         snapshot == null ? "none" : snapshot.path(),
-        Long.toHexString(replay.lastZxid()),
-        replay.replayedCount(),
+        Long.toHexString(replayer.lastZxid()),
+        replayer.replayedCount(),
         TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos));
     return new Result(
-        replay.lastZxid(),
+        replayer.lastZxid(),
         snapshot == null ? null : snapshot.path(),
-        replay.replayedCount(),
+        replayer.replayedCount(),
         TimeUnit.NANOSECONDS.toMillis(loadedNanos - startNanos),
         TimeUnit.NANOSECONDS.toMillis(endNanos - loadedNanos));
   }
@@ -103,13 +103,13 @@ public final class ZkDataRecovery {
     }
   }
 
-  private ZkDataDirLayout.@Nullable ZxidFile loadSnapshot(SnapshotAndTxnVisitor sink) {
+  private ZkDataDirLayout.@Nullable ZxidFile loadSnapshot(SnapshotAndTxnVisitor visitor) {
     List<ZkDataDirLayout.ZxidFile> snapshots = layout.snapshots();
     int tried = 0;
     for (int i = snapshots.size() - 1; i >= 0 && tried < MAX_SNAPSHOTS_TRIED; i--, tried++) {
       ZkDataDirLayout.ZxidFile candidate = snapshots.get(i);
       try {
-        ZkSnapshotReader.read(candidate, sink, config.maxLengthBytes(), nanoTime);
+        ZkSnapshotReader.read(candidate, visitor, config.maxLengthBytes(), nanoTime);
         return candidate;
       } catch (JuteException e) {
         log.warn(
@@ -126,8 +126,8 @@ public final class ZkDataRecovery {
           "The initial snapshot is empty or zeroed; rebuilding the tree from the transaction log"
               + " file={}",
           snapshots.get(0).path());
-      sink.beginLoad(0);
-      sink.endLoad();
+      visitor.beginLoad(0);
+      visitor.endLoad();
       return snapshots.get(0);
     }
     if (tried > 0) {

@@ -37,9 +37,11 @@ public enum ZkSnapshotCompression {
    * null for an unknown method.
    */
   public static @Nullable ZkSnapshotCompression fromConfig(String value) {
-    String wanted = value.trim().toLowerCase(Locale.ROOT);
+    String normalized = value.trim().toLowerCase(Locale.ROOT);
     for (ZkSnapshotCompression method : values()) {
-      if (method.suffix.isEmpty() ? wanted.isEmpty() : method.suffix.substring(1).equals(wanted)) {
+      if (method.suffix.isEmpty()
+          ? normalized.isEmpty()
+          : method.suffix.substring(1).equals(normalized)) {
         return method;
       }
     }

@@ -137,8 +137,8 @@ final class ZkSnapshotJuteInput {
   }
 
   /** Reads until the buffer holds at least the given number of bytes or the stream ends. */
-  private void fill(int wanted) throws IOException {
-    if (end - next >= wanted) {
+  private void fill(int minBytes) throws IOException {
+    if (end - next >= minBytes) {
       return;
     }
     checksum();
@@ -147,7 +147,7 @@ final class ZkSnapshotJuteInput {
     end -= next;
     next = 0;
     checksummedUpTo = 0;
-    while (end < wanted) {
+    while (end < minBytes) {
       int read = readSome();
       if (read < 0) {
         return;

@@ -35,7 +35,7 @@ public final class ZkSnapshotReader {
   private static final int CLOCK_CHECK_INTERVAL = 1024;
 
   private final ZkSnapshotJuteInput in;
-  private final SnapshotAndTxnVisitor sink;
+  private final SnapshotAndTxnVisitor visitor;
   private final Path file;
   private final long snapshotZxid;
   private final LongSupplier nanoTime;
@@ -45,11 +45,11 @@ public final class ZkSnapshotReader {
 
   private ZkSnapshotReader(
       ZkSnapshotJuteInput in,
-      SnapshotAndTxnVisitor sink,
+      SnapshotAndTxnVisitor visitor,
       ZkDataDirLayout.ZxidFile file,
       LongSupplier nanoTime) {
     this.in = in;
-    this.sink = sink;
+    this.visitor = visitor;
     this.file = file.path();
     this.snapshotZxid = file.zxid();
     this.nanoTime = nanoTime;
@@ -69,7 +69,7 @@ public final class ZkSnapshotReader {
    */
   public static void read(
       ZkDataDirLayout.ZxidFile file,
-      SnapshotAndTxnVisitor sink,
+      SnapshotAndTxnVisitor visitor,
       int maxLengthBytes,
       LongSupplier nanoTime) {
     Path path = file.path();
@@ -80,10 +80,10 @@ public final class ZkSnapshotReader {
     }
     try (InputStream raw = Files.newInputStream(path);
         InputStream in = compression.decompress(raw)) {
-      sink.beginLoad(file.zxid());
-      new ZkSnapshotReader(new ZkSnapshotJuteInput(in, maxLengthBytes), sink, file, nanoTime)
+      visitor.beginLoad(file.zxid());
+      new ZkSnapshotReader(new ZkSnapshotJuteInput(in, maxLengthBytes), visitor, file, nanoTime)
           .readAll();
-      sink.endLoad();
+      visitor.endLoad();
     } catch (ZipException e) {
       throw new JuteException("corrupt compressed stream: " + e.getMessage());
     } catch (IOException e) {
@@ -111,7 +111,7 @@ public final class ZkSnapshotReader {
     in.readLong("dbid");
     for (int remaining = in.readCount("session count"); remaining > 0; remaining--) {
       long id = in.readLong("session id");
-      sink.loadSession(id, in.readInt("session timeout"));
+      visitor.loadSession(id, in.readInt("session timeout"));
     }
     for (int remaining = in.readCount("acl count"); remaining > 0; remaining--) {
       long id = in.readLong("acl id");
@@ -138,7 +138,7 @@ public final class ZkSnapshotReader {
             "path: \"" + path + "\" (expected: the root node first, then only absolute paths)");
       }
       rootSeen = true;
-      sink.loadNode(path.isEmpty() ? "/" : path, data, acl, readStat());
+      visitor.loadNode(path.isEmpty() ? "/" : path, data, acl, readStat());
       nodeCount++;
       logProgress();
     }
@@ -165,18 +165,18 @@ public final class ZkSnapshotReader {
   private void readTail() throws IOException {
     int bothBytes = ZkSnapshotFormat.DIGEST_TAIL_BYTES + ZkSnapshotFormat.ZXID_TAIL_BYTES;
     int remaining = in.remainingUpTo(bothBytes);
-    boolean digest = remaining == ZkSnapshotFormat.DIGEST_TAIL_BYTES || remaining == bothBytes;
-    boolean zxid = remaining == ZkSnapshotFormat.ZXID_TAIL_BYTES || remaining == bothBytes;
-    if (remaining != 0 && !digest && !zxid) {
+    boolean hasDigest = remaining == ZkSnapshotFormat.DIGEST_TAIL_BYTES || remaining == bothBytes;
+    boolean hasLastZxid = remaining == ZkSnapshotFormat.ZXID_TAIL_BYTES || remaining == bothBytes;
+    if (remaining != 0 && !hasDigest && !hasLastZxid) {
       throw JuteException.of("bytes after the nodes", remaining, "0, 21, 33 or 54");
     }
-    if (digest) {
+    if (hasDigest) {
       readDigest();
     }
-    if (zxid) {
+    if (hasLastZxid) {
       long lastZxid = in.readLong("last zxid");
       checkSeal();
-      sink.loadLastZxid(lastZxid);
+      visitor.loadLastZxid(lastZxid);
     }
   }
 
@@ -190,7 +190,7 @@ public final class ZkSnapshotReader {
     TxnDigest digest = new TxnDigest(version, in.readLong("digest"));
     checkSeal();
     if (zxid != 0 && zxid >= snapshotZxid) {
-      sink.loadDigest(zxid, digest);
+      visitor.loadDigest(zxid, digest);
     }
   }
 

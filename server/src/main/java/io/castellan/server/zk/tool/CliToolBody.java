@@ -14,9 +14,9 @@ interface CliToolBody {
    *
    * @return 0 on success, the exit code of a {@link ZkToolException}, or 1 for an I/O error
    */
-  static int runForExitCode(CliToolBody action, PrintStream out, PrintStream err) {
+  static int runForExitCode(CliToolBody body, PrintStream out, PrintStream err) {
     try {
-      action.run();
+      body.run();
       return 0;
     } catch (ZkToolException e) {
       err.println(e.getMessage());

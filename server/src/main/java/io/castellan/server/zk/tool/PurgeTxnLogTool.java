@@ -38,14 +38,15 @@ public final class PurgeTxnLogTool {
       out.print(USAGE);
       return 0;
     }
-    int directories = arguments.size() - 2;
+    int directoryCount = arguments.size() - 2;
     try {
-      if (directories < 1 || directories > 2 || !arguments.get(directories).equals("-n")) {
+      if (directoryCount < 1 || directoryCount > 2 || !arguments.get(directoryCount).equals("-n")) {
         throw new ZkToolException(EXIT_FAILED, "");
       }
-      Path logs = existing(arguments.get(0));
-      Path snapshots = existing(arguments.get(directories - 1));
-      purge(ZkDataDirLayout.of(snapshots, logs), parseCount(arguments.get(directories + 1)), out);
+      Path logs = existingDirectory(arguments.get(0));
+      Path snapshots = existingDirectory(arguments.get(directoryCount - 1));
+      purge(
+          ZkDataDirLayout.of(snapshots, logs), parseCount(arguments.get(directoryCount + 1)), out);
       return 0;
     } catch (ZkToolException e) {
       if (!String.valueOf(e.getMessage()).isEmpty()) {
@@ -82,7 +83,7 @@ public final class PurgeTxnLogTool {
     }
   }
 
-  private static Path existing(String directory) throws ZkToolException {
+  private static Path existingDirectory(String directory) throws ZkToolException {
     Path path = Path.of(directory);
     if (!Files.isDirectory(path)) {
       throw new ZkToolException(

@@ -39,23 +39,23 @@ public final class SnapshotComparerTool {
     SnapshotZnodesByDepth right = read(options.right(), out);
     out.println(left);
     out.println(right);
-    SnapshotDiffPrinter comparison = new SnapshotDiffPrinter(left, right, options, out);
+    SnapshotDiffPrinter printer = new SnapshotDiffPrinter(left, right, options, out);
     if (options.interactive()) {
-      comparison.runInteractive(in);
+      printer.runInteractive(in);
     } else {
-      comparison.compareAll();
+      printer.compareAll();
     }
   }
 
   private static SnapshotZnodesByDepth read(Path file, PrintStream out) throws ZkToolException {
-    ZnodeSubtreeStatsCollector sums = new ZnodeSubtreeStatsCollector("/", subtree -> true);
+    ZnodeSubtreeStatsCollector collector = new ZnodeSubtreeStatsCollector("/", subtree -> true);
     long startNanos = System.nanoTime();
-    SnapshotFormatterTool.read(file, sums);
+    SnapshotFormatterTool.read(file, collector);
     long readNanos = System.nanoTime();
     out.printf(
         "Deserialized snapshot in %s in %s seconds%n",
         file.getFileName(), seconds(readNanos - startNanos));
-    SnapshotZnodesByDepth layers = new SnapshotZnodesByDepth(sums.subtrees());
+    SnapshotZnodesByDepth layers = new SnapshotZnodesByDepth(collector.subtrees());
     out.printf("Processed data tree in %s seconds%n", seconds(System.nanoTime() - readNanos));
     return layers;
   }

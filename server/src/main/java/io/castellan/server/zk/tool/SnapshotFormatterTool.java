@@ -38,10 +38,11 @@ public final class SnapshotFormatterTool {
       return 0;
     }
     String mode = arguments.size() == 2 ? arguments.get(0) : "";
-    boolean content = mode.equals("-d");
+    boolean withData = mode.equals("-d");
     boolean json = mode.equals("-json");
-    int expected = content || json ? 2 : 1;
-    if (arguments.size() != expected || arguments.get(expected - 1).startsWith("-")) {
+    int expectedArguments = withData || json ? 2 : 1;
+    if (arguments.size() != expectedArguments
+        || arguments.get(expectedArguments - 1).startsWith("-")) {
       err.print(USAGE);
       return EXIT_USAGE;
     }
@@ -52,19 +53,19 @@ public final class SnapshotFormatterTool {
             read(file, new SnapshotZnodeCounter());
             read(file, new SnapshotJsonPrinter(out, nowMs));
           } else {
-            list(file, content, out);
+            list(file, withData, out);
           }
         },
         out,
         err);
   }
 
-  private static void list(Path file, boolean content, PrintStream out) throws ZkToolException {
-    SnapshotZnodeCounter count = new SnapshotZnodeCounter();
-    read(file, count);
+  private static void list(Path file, boolean withData, PrintStream out) throws ZkToolException {
+    SnapshotZnodeCounter counter = new SnapshotZnodeCounter();
+    read(file, counter);
     // Apache ZooKeeper stores the root under two paths and counts both.
-    out.printf("ZNode Details (count=%d):%n", count.nodes() + 1);
-    read(file, new SnapshotTextPrinter(out, content));
+    out.printf("ZNode Details (count=%d):%n", counter.nodes() + 1);
+    read(file, new SnapshotTextPrinter(out, withData));
   }
 
   /**

@@ -38,7 +38,7 @@ public final class SnapshotSummaryTool {
     }
     String start = arguments.get(1);
     int maxDepth = Integer.parseInt(arguments.get(2));
-    ZnodeSubtreeStatsCollector sums =
+    ZnodeSubtreeStatsCollector collector =
         new ZnodeSubtreeStatsCollector(
             start,
             node ->
@@ -46,12 +46,12 @@ public final class SnapshotSummaryTool {
                     || (node.descendants() > 0 && (maxDepth == 0 || node.depth() <= maxDepth)));
     return CliToolBody.runForExitCode(
         () -> {
-          SnapshotFormatterTool.read(Path.of(arguments.get(0)), sums);
-          if (sums.subtrees().isEmpty()) {
+          SnapshotFormatterTool.read(Path.of(arguments.get(0)), collector);
+          if (collector.subtrees().isEmpty()) {
             throw new ZkToolException(
                 EXIT_FAILED, "starting_node: " + start + " does not exist in the snapshot");
           }
-          print(sums.subtrees(), out);
+          print(collector.subtrees(), out);
         },
         out,
         err);

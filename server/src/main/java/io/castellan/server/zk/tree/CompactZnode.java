@@ -9,21 +9,21 @@ final class CompactZnode extends Znode {
   private final long zxid;
   private final long timeMs;
 
-  CompactZnode(Builder draft) {
-    super(draft);
-    this.zxid = draft.czxid;
-    this.timeMs = draft.ctimeMs;
+  CompactZnode(Builder builder) {
+    super(builder);
+    this.zxid = builder.czxid;
+    this.timeMs = builder.ctimeMs;
   }
 
-  static boolean canRepresent(Builder draft) {
-    return draft.czxid == draft.mzxid
-        && draft.czxid == draft.pzxid
-        && draft.ctimeMs == draft.mtimeMs
-        && draft.ephemeralOwner == 0
-        && draft.version == 0
-        && draft.cversion == 0
-        && draft.aversion == 0
-        && draft.children.count() == 0;
+  static boolean canRepresent(Builder builder) {
+    return builder.czxid == builder.mzxid
+        && builder.czxid == builder.pzxid
+        && builder.ctimeMs == builder.mtimeMs
+        && builder.ephemeralOwner == 0
+        && builder.version == 0
+        && builder.cversion == 0
+        && builder.aversion == 0
+        && builder.children.count() == 0;
   }
 
   @Override
@@ -85,7 +85,7 @@ final class CompactZnode extends Znode {
    * Computes the digest on demand, because it is needed only when the znode is added or removed.
    */
   @Override
-  int digest(String path, DataTreeOptions rules) {
-    return DataTreeDigest.of(path, toBuilder(), rules);
+  int digest(String path, DataTreeOptions options) {
+    return DataTreeDigest.of(path, toBuilder(), options);
   }
 }

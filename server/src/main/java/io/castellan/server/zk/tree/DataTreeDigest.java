@@ -20,8 +20,8 @@ final class DataTreeDigest {
    *
    * @param path the znode's path; the root's path is hashed as the empty string
    */
-  static int of(String path, Znode.Builder node, DataTreeOptions rules) {
-    if (!rules.digestEnabled() || path.startsWith(EXCLUDED_PREFIX)) {
+  static int of(String path, Znode.Builder node, DataTreeOptions options) {
+    if (!options.digestEnabled() || path.startsWith(EXCLUDED_PREFIX)) {
       return 0;
     }
     CRC32 crc = new CRC32();

@@ -73,26 +73,26 @@ public final class DataTreeEditor {
       advanceParentCounters(ancestors, parentPath, parentCversion, zxid);
       return false;
     }
-    Znode.Builder draft = Znode.builder(ZnodeNameCodec.of(path, nameStart, path.length()));
-    draft.data = data;
-    draft.acl = acl;
-    draft.czxid = zxid;
-    draft.mzxid = zxid;
-    draft.pzxid = zxid;
-    draft.ctimeMs = timeMs;
-    draft.mtimeMs = timeMs;
-    draft.ephemeralOwner = owner;
-    Znode node = finish(draft, path);
-    Znode.Builder parentDraft = parent.toBuilder();
-    parentDraft.children = parent.children().with(node);
+    Znode.Builder builder = Znode.builder(ZnodeNameCodec.of(path, nameStart, path.length()));
+    builder.data = data;
+    builder.acl = acl;
+    builder.czxid = zxid;
+    builder.mzxid = zxid;
+    builder.pzxid = zxid;
+    builder.ctimeMs = timeMs;
+    builder.mtimeMs = timeMs;
+    builder.ephemeralOwner = owner;
+    Znode node = finish(builder, path);
+    Znode.Builder parentBuilder = parent.toBuilder();
+    parentBuilder.children = parent.children().with(node);
     // During replay the parent may be newer than this transaction, and its counters must not go
     // back. As in Apache ZooKeeper, they also stop advancing once cversion overflows, so every
     // later sequential znode is given the same number.
     if (parentCversion > parent.cversion()) {
-      parentDraft.cversion = parentCversion;
-      parentDraft.pzxid = zxid;
+      parentBuilder.cversion = parentCversion;
+      parentBuilder.pzxid = zxid;
     }
-    Znode newParent = finish(parentDraft, parentPath);
+    Znode newParent = finish(parentBuilder, parentPath);
     replace(
         ancestors,
         newParent,
@@ -121,16 +121,16 @@ public final class DataTreeEditor {
     Znode node = parent.children().find(path, path.lastIndexOf('/') + 1, path.length());
     if (node == null) {
       if (zxid > parent.pzxid()) {
-        Znode.Builder draft = parent.toBuilder();
-        draft.pzxid = zxid;
-        replaceExisting(ancestors, parent, finish(draft, parentPath), parentPath);
+        Znode.Builder builder = parent.toBuilder();
+        builder.pzxid = zxid;
+        replaceExisting(ancestors, parent, finish(builder, parentPath), parentPath);
       }
       return false;
     }
-    Znode.Builder parentDraft = parent.toBuilder();
-    parentDraft.children = parent.children().without(node);
-    parentDraft.pzxid = Math.max(parent.pzxid(), zxid);
-    Znode newParent = finish(parentDraft, parentPath);
+    Znode.Builder parentBuilder = parent.toBuilder();
+    parentBuilder.children = parent.children().without(node);
+    parentBuilder.pzxid = Math.max(parent.pzxid(), zxid);
+    Znode newParent = finish(parentBuilder, parentPath);
     replace(
         ancestors,
         newParent,
@@ -155,12 +155,12 @@ public final class DataTreeEditor {
       return false;
     }
     Znode before = ancestors[ancestors.length - 1];
-    Znode.Builder draft = before.toBuilder();
-    draft.data = data;
-    draft.version = version;
-    draft.mzxid = zxid;
-    draft.mtimeMs = timeMs;
-    Znode after = finish(draft, path);
+    Znode.Builder builder = before.toBuilder();
+    builder.data = data;
+    builder.version = version;
+    builder.mzxid = zxid;
+    builder.mtimeMs = timeMs;
+    Znode after = finish(builder, path);
     replaceExisting(ancestors, before, after, path);
     changes.add(new ZnodeChange(ZnodeChange.Kind.DATA_SET, path, after, after));
     image =
@@ -180,10 +180,10 @@ public final class DataTreeEditor {
       return false;
     }
     Znode before = ancestors[ancestors.length - 1];
-    Znode.Builder draft = before.toBuilder();
-    draft.acl = acl;
-    draft.aversion = aversion;
-    Znode after = finish(draft, path);
+    Znode.Builder builder = before.toBuilder();
+    builder.acl = acl;
+    builder.aversion = aversion;
+    Znode after = finish(builder, path);
     replaceExisting(ancestors, before, after, path);
     changes.add(new ZnodeChange(ZnodeChange.Kind.ACL_SET, path, after, after));
     return true;
@@ -192,14 +192,14 @@ public final class DataTreeEditor {
   /** Inserts a znode from a snapshot with its complete stat. Its parent must already exist. */
   void put(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
     if (path.length() <= 1) {
-      Znode.Builder draft = image.root().toBuilder();
-      draft.data = data;
-      draft.acl = acl;
-      draft.stat(stat);
+      Znode.Builder builder = image.root().toBuilder();
+      builder.data = data;
+      builder.acl = acl;
+      builder.stat(stat);
       replaceExisting(
           new Znode[] {image.root()},
           image.root(),
-          finish(draft, ImmutableDataTree.ROOT),
+          finish(builder, ImmutableDataTree.ROOT),
           ImmutableDataTree.ROOT);
       return;
     }
@@ -210,12 +210,12 @@ public final class DataTreeEditor {
           "Cannot load znode " + path + " because its parent has not been loaded");
     }
     Znode parent = ancestors[ancestors.length - 1];
-    Znode.Builder draft =
+    Znode.Builder builder =
         Znode.builder(ZnodeNameCodec.of(path, path.lastIndexOf('/') + 1, path.length()));
-    draft.data = data;
-    draft.acl = acl;
-    draft.stat(stat);
-    Znode node = finish(draft, path);
+    builder.data = data;
+    builder.acl = acl;
+    builder.stat(stat);
+    Znode node = finish(builder, path);
     replace(
         ancestors,
         withChildren(parent, parentPath, parent.children().with(node)),
@@ -233,9 +233,9 @@ public final class DataTreeEditor {
     Znode[] ancestors = image.nodesOnPath(path);
     if (ancestors != null) {
       Znode before = ancestors[ancestors.length - 1];
-      Znode.Builder draft = before.toBuilder();
-      draft.data = data;
-      replaceExisting(ancestors, before, finish(draft, path), path);
+      Znode.Builder builder = before.toBuilder();
+      builder.data = data;
+      replaceExisting(ancestors, before, finish(builder, path), path);
     }
   }
 
@@ -258,28 +258,28 @@ public final class DataTreeEditor {
       Znode[] ancestors, String parentPath, int parentCversion, long zxid) {
     Znode parent = ancestors[ancestors.length - 1];
     if (parentCversion > parent.cversion()) {
-      Znode.Builder draft = parent.toBuilder();
-      draft.cversion = parentCversion;
-      draft.pzxid = zxid;
-      replaceExisting(ancestors, parent, finish(draft, parentPath), parentPath);
+      Znode.Builder builder = parent.toBuilder();
+      builder.cversion = parentCversion;
+      builder.pzxid = zxid;
+      replaceExisting(ancestors, parent, finish(builder, parentPath), parentPath);
     }
   }
 
-  private Znode finish(Znode.Builder draft, String path) {
-    return draft.build(path, image.rules());
+  private Znode finish(Znode.Builder builder, String path) {
+    return builder.build(path, image.options());
   }
 
   private Znode withChildren(Znode parent, String path, ZnodeChildren children) {
     if (parent instanceof FullStatZnode full) {
       return full.withChildren(children);
     }
-    Znode.Builder draft = parent.toBuilder();
-    draft.children = children;
-    return finish(draft, path);
+    Znode.Builder builder = parent.toBuilder();
+    builder.children = children;
+    return finish(builder, path);
   }
 
   private long digestOf(Znode node, String path) {
-    return Integer.toUnsignedLong(node.digest(path, image.rules()));
+    return Integer.toUnsignedLong(node.digest(path, image.options()));
   }
 
   private void replaceExisting(Znode[] ancestors, Znode before, Znode after, String path) {
@@ -287,7 +287,7 @@ public final class DataTreeEditor {
         new ImmutableDataTree(
             copyPathToRoot(ancestors, after),
             image.digest() + digestOf(after, path) - digestOf(before, path),
-            image.rules(),
+            image.options(),
             image.count(),
             image.pathAndDataBytes() + after.dataBytes() - before.dataBytes());
   }
@@ -298,7 +298,7 @@ public final class DataTreeEditor {
         new ImmutableDataTree(
             copyPathToRoot(ancestors, newLast),
             image.digest() + digestDelta,
-            image.rules(),
+            image.options(),
             image.count() + countDelta,
             image.pathAndDataBytes() + (long) countDelta * (path.length() + node.dataBytes()));
   }

@@ -32,18 +32,22 @@ public final class DataTreeTxnApplier {
    * @param ephemerals the ephemeral znodes of the applied tree
    */
   public static void apply(
-      DataTreeEditor edit, TxnHeader header, Txn txn, AclInterner acls, EphemeralIndex ephemerals) {
+      DataTreeEditor editor,
+      TxnHeader header,
+      Txn txn,
+      AclInterner acls,
+      EphemeralIndex ephemerals) {
     if (txn instanceof MultiTxn multi) {
       // If any operation is an error, the whole multi failed and nothing is applied.
       if (multi.parts().stream().noneMatch(part -> part.txn() instanceof ErrorTxn)) {
         for (MultiTxn.Part part : multi.parts()) {
-          apply(edit, header, part.txn(), acls, ephemerals);
+          apply(editor, header, part.txn(), acls, ephemerals);
         }
       }
     } else if (txn instanceof CreateTxn create) {
       long owner = create.ephemeral() ? header.sessionId() : 0;
       create(
-          edit,
+          editor,
           header,
           create.path(),
           create.data(),
@@ -53,7 +57,7 @@ public final class DataTreeTxnApplier {
           acls);
     } else if (txn instanceof CreateContainerTxn create) {
       create(
-          edit,
+          editor,
           header,
           create.path(),
           create.data(),
@@ -63,7 +67,7 @@ public final class DataTreeTxnApplier {
           acls);
     } else if (txn instanceof CreateTtlTxn create) {
       create(
-          edit,
+          editor,
           header,
           create.path(),
           create.data(),
@@ -72,13 +76,13 @@ public final class DataTreeTxnApplier {
           create.parentCversion(),
           acls);
     } else if (txn instanceof DeleteTxn delete) {
-      edit.delete(delete.path(), header.zxid());
+      editor.delete(delete.path(), header.zxid());
     } else if (txn instanceof SetDataTxn set) {
-      edit.setData(set.path(), set.data(), set.version(), header.zxid(), header.timeMs());
+      editor.setData(set.path(), set.data(), set.version(), header.zxid(), header.timeMs());
     } else if (txn instanceof SetAclTxn set) {
-      edit.setAcl(set.path(), acls.intern(set.acl()), set.version());
+      editor.setAcl(set.path(), acls.intern(set.acl()), set.version());
     } else if (txn instanceof CloseSessionTxn close) {
-      closeSession(edit, header, close.pathsToDelete(), ephemerals);
+      closeSession(editor, header, close.pathsToDelete(), ephemerals);
     } else if (!(txn instanceof CheckVersionTxn
         || txn instanceof CreateSessionTxn
         || txn instanceof ErrorTxn)) {
@@ -88,7 +92,7 @@ public final class DataTreeTxnApplier {
   }
 
   private static void create(
-      DataTreeEditor edit,
+      DataTreeEditor editor,
       TxnHeader header,
       String path,
       byte @Nullable [] data,
@@ -98,10 +102,10 @@ public final class DataTreeTxnApplier {
       AclInterner acls) {
     int parentCversion = loggedParentCversion;
     if (parentCversion == CreateTxn.ONE_MORE) {
-      Znode parent = edit.image().find(ImmutableDataTree.parentOf(path));
+      Znode parent = editor.image().find(ImmutableDataTree.parentOf(path));
       parentCversion = parent == null ? 0 : parent.cversion() + 1;
     }
-    edit.create(
+    editor.create(
         path, data, acls.intern(acl), owner, parentCversion, header.zxid(), header.timeMs());
   }
 
@@ -110,16 +114,16 @@ public final class DataTreeTxnApplier {
    * server (ZOOKEEPER-3145).
    */
   private static void closeSession(
-      DataTreeEditor edit,
+      DataTreeEditor editor,
       TxnHeader header,
       @Nullable List<String> pathsToDelete,
       EphemeralIndex ephemerals) {
     Set<String> paths = new LinkedHashSet<>(pathsToDelete == null ? List.of() : pathsToDelete);
     paths.addAll(ephemerals.of(header.sessionId()));
     for (String path : paths) {
-      Znode node = edit.image().find(path);
+      Znode node = editor.image().find(path);
       if (node != null && node.ephemeralOwner() == header.sessionId()) {
-        edit.delete(path, header.zxid());
+        editor.delete(path, header.zxid());
       }
     }
   }

@@ -15,19 +15,19 @@ final class FullStatZnode extends Znode {
   private final int aversion;
   private final int digest;
 
-  FullStatZnode(Builder draft, ZnodeType kind, int digest) {
-    super(draft);
-    this.children = draft.children;
+  FullStatZnode(Builder builder, ZnodeType kind, int digest) {
+    super(builder);
+    this.children = builder.children;
     this.kind = kind;
-    this.czxid = draft.czxid;
-    this.mzxid = draft.mzxid;
-    this.pzxid = draft.pzxid;
-    this.ctimeMs = draft.ctimeMs;
-    this.mtimeMs = draft.mtimeMs;
-    this.ephemeralOwner = draft.ephemeralOwner;
-    this.version = draft.version;
-    this.cversion = draft.cversion;
-    this.aversion = draft.aversion;
+    this.czxid = builder.czxid;
+    this.mzxid = builder.mzxid;
+    this.pzxid = builder.pzxid;
+    this.ctimeMs = builder.ctimeMs;
+    this.mtimeMs = builder.mtimeMs;
+    this.ephemeralOwner = builder.ephemeralOwner;
+    this.version = builder.version;
+    this.cversion = builder.cversion;
+    this.aversion = builder.aversion;
     this.digest = digest;
   }
 
@@ -112,7 +112,7 @@ final class FullStatZnode extends Znode {
    * created or deleted.
    */
   @Override
-  int digest(String path, DataTreeOptions rules) {
+  int digest(String path, DataTreeOptions options) {
     return digest;
   }
 }

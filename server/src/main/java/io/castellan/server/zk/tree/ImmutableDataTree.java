@@ -44,32 +44,32 @@ public final class ImmutableDataTree {
 
   private final Znode root;
   private final long digest;
-  private final DataTreeOptions rules;
+  private final DataTreeOptions options;
   private final int count;
   private final long pathAndDataBytes;
 
   ImmutableDataTree(
-      Znode root, long digest, DataTreeOptions rules, int count, long pathAndDataBytes) {
+      Znode root, long digest, DataTreeOptions options, int count, long pathAndDataBytes) {
     this.root = root;
     this.digest = digest;
-    this.rules = rules;
+    this.options = options;
     this.count = count;
     this.pathAndDataBytes = pathAndDataBytes;
   }
 
   /** Returns the tree of a new server, which has only the root and the system znodes. */
-  public static ImmutableDataTree empty(DataTreeOptions rules) {
-    return withSystemZnodes(rootOnly(rules));
+  public static ImmutableDataTree empty(DataTreeOptions options) {
+    return withSystemZnodes(rootOnly(options));
   }
 
   /** Returns a tree that has only the root. */
-  static ImmutableDataTree rootOnly(DataTreeOptions rules) {
-    Znode.Builder draft = Znode.builder(ZnodeNameCodec.of("", 0, 0));
-    draft.data = NO_DATA;
-    draft.acl = Acl.OPEN;
-    Znode root = draft.build(ROOT, rules);
+  static ImmutableDataTree rootOnly(DataTreeOptions options) {
+    Znode.Builder builder = Znode.builder(ZnodeNameCodec.of("", 0, 0));
+    builder.data = NO_DATA;
+    builder.acl = Acl.OPEN;
+    Znode root = builder.build(ROOT, options);
     return new ImmutableDataTree(
-        root, Integer.toUnsignedLong(root.digest(ROOT, rules)), rules, 1, 0);
+        root, Integer.toUnsignedLong(root.digest(ROOT, options)), options, 1, 0);
   }
 
   /**
@@ -77,11 +77,11 @@ public final class ImmutableDataTree {
    * /zookeeper/config} was added in 3.5.
    */
   static ImmutableDataTree withSystemZnodes(ImmutableDataTree image) {
-    DataTreeEditor edit = new DataTreeEditor(image);
-    edit.createSystemZnode(ZOOKEEPER, Acl.OPEN, 0);
-    edit.createSystemZnode(QUOTA, Acl.OPEN, 0);
-    edit.createSystemZnode(CONFIG, Acl.READ_ONLY, CONFIG_AVERSION);
-    return edit.finish().image();
+    DataTreeEditor editor = new DataTreeEditor(image);
+    editor.createSystemZnode(ZOOKEEPER, Acl.OPEN, 0);
+    editor.createSystemZnode(QUOTA, Acl.OPEN, 0);
+    editor.createSystemZnode(CONFIG, Acl.READ_ONLY, CONFIG_AVERSION);
+    return editor.finish().image();
   }
 
   public Znode root() {
@@ -93,8 +93,8 @@ public final class ImmutableDataTree {
     return digest;
   }
 
-  public DataTreeOptions rules() {
-    return rules;
+  public DataTreeOptions options() {
+    return options;
   }
 
   /** Returns the number of znodes, including the root and the system znodes. */

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * znodes are inserted one by one.
  */
 final class SnapshotDataTreeBuilder {
-  private final DataTreeOptions rules;
+  private final DataTreeOptions options;
   private final BiConsumer<String, Znode> onNonPersistent;
   private final List<OpenZnode> open = new ArrayList<>();
   private @Nullable ImmutableDataTree built;
@@ -28,12 +28,12 @@ final class SnapshotDataTreeBuilder {
   /** A znode that may still receive children. The root's path is empty. */
   private static final class OpenZnode {
     private final String path;
-    private final Znode.Builder draft;
+    private final Znode.Builder builder;
     private @Nullable List<Znode> children;
 
-    OpenZnode(String path, Znode.Builder draft) {
+    OpenZnode(String path, Znode.Builder builder) {
       this.path = path;
-      this.draft = draft;
+      this.builder = builder;
     }
 
     boolean isParentOf(String other, int nameStart) {
@@ -53,8 +53,8 @@ final class SnapshotDataTreeBuilder {
    *
    * @param onNonPersistent called for each znode that is not {@link ZnodeType#PERSISTENT}
    */
-  SnapshotDataTreeBuilder(DataTreeOptions rules, BiConsumer<String, Znode> onNonPersistent) {
-    this.rules = rules;
+  SnapshotDataTreeBuilder(DataTreeOptions options, BiConsumer<String, Znode> onNonPersistent) {
+    this.options = options;
     this.onNonPersistent = onNonPersistent;
     Znode.Builder root = Znode.builder(ZnodeNameCodec.of("", 0, 0));
     root.data = ImmutableDataTree.NO_DATA;
@@ -82,11 +82,11 @@ final class SnapshotDataTreeBuilder {
       put(build(), path, data, acl, stat);
       return;
     }
-    Znode.Builder draft = Znode.builder(ZnodeNameCodec.of(path, nameStart, path.length()));
-    draft.data = data;
-    draft.acl = acl;
-    draft.stat(stat);
-    open.add(new OpenZnode(path, draft));
+    Znode.Builder builder = Znode.builder(ZnodeNameCodec.of(path, nameStart, path.length()));
+    builder.data = data;
+    builder.acl = acl;
+    builder.stat(stat);
+    open.add(new OpenZnode(path, builder));
     count++;
     pathAndDataBytes += path.length() + (data == null ? 0 : data.length);
   }
@@ -96,10 +96,10 @@ final class SnapshotDataTreeBuilder {
       put(build(), ImmutableDataTree.ROOT, data, acl, stat);
       return;
     }
-    Znode.Builder draft = open.get(0).draft;
-    draft.data = data;
-    draft.acl = acl;
-    draft.stat(stat);
+    Znode.Builder builder = open.get(0).builder;
+    builder.data = data;
+    builder.acl = acl;
+    builder.stat(stat);
     pathAndDataBytes = data == null ? 0 : data.length;
   }
 
@@ -112,7 +112,11 @@ final class SnapshotDataTreeBuilder {
       OpenZnode rootNode = open.remove(0);
       built =
           new ImmutableDataTree(
-              finishNode(rootNode, ImmutableDataTree.ROOT), digest, rules, count, pathAndDataBytes);
+              finishNode(rootNode, ImmutableDataTree.ROOT),
+              digest,
+              options,
+              count,
+              pathAndDataBytes);
     }
     return built;
   }
@@ -123,9 +127,9 @@ final class SnapshotDataTreeBuilder {
       byte @Nullable [] data,
       List<Acl> acl,
       StatPersisted stat) {
-    DataTreeEditor edit = new DataTreeEditor(image);
-    edit.put(path, data, acl, stat);
-    built = edit.image();
+    DataTreeEditor editor = new DataTreeEditor(image);
+    editor.put(path, data, acl, stat);
+    built = editor.image();
     Znode node = built.find(path);
     if (node != null) {
       notifyIfNonPersistent(path, node);
@@ -156,14 +160,14 @@ final class SnapshotDataTreeBuilder {
 
   private Znode finishNode(OpenZnode finished, String path) {
     if (finished.children != null) {
-      finished.draft.children = ZnodeChildren.of(finished.children);
+      finished.builder.children = ZnodeChildren.of(finished.children);
     }
-    Znode node = finished.draft.build(path, rules);
+    Znode node = finished.builder.build(path, options);
     digest +=
         Integer.toUnsignedLong(
             node instanceof FullStatZnode full
-                ? full.digest(path, rules)
-                : DataTreeDigest.of(path, finished.draft, rules));
+                ? full.digest(path, options)
+                : DataTreeDigest.of(path, finished.builder, options));
     notifyIfNonPersistent(path, node);
     return node;
   }

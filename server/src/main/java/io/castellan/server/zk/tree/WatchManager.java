@@ -244,7 +244,7 @@ public final class WatchManager {
       count(childTable, 1);
     } else if (after == 0) {
       table(childTable)
-          .computeIfPresent(path, (ancestorPath, entryValue) -> removeWatcher(entryValue, watcher));
+          .computeIfPresent(path, (watchedPath, entryValue) -> removeWatcher(entryValue, watcher));
       count(childTable, -1);
     }
     watcherCount += (watched.isEmpty() ? 0 : 1) - (watchedBefore ? 1 : 0);
@@ -268,15 +268,15 @@ public final class WatchManager {
 
   @SuppressWarnings("unchecked") // a table value is either one watcher or a set of watchers
   private static Set<ServerWatcher> watchers(Object entryValue) {
-    return entryValue instanceof ServerWatcher one
-        ? Collections.singleton(one)
+    return entryValue instanceof ServerWatcher single
+        ? Collections.singleton(single)
         : (Set<ServerWatcher>) entryValue;
   }
 
   private static Object addWatcher(Object entryValue, ServerWatcher watcher) {
     Set<ServerWatcher> watchers =
-        entryValue instanceof ServerWatcher one
-            ? new HashSet<>(List.of(one))
+        entryValue instanceof ServerWatcher single
+            ? new HashSet<>(List.of(single))
             : watchers(entryValue);
     watchers.add(watcher);
     return watchers;

@@ -95,7 +95,7 @@ public abstract sealed class Znode permits CompactZnode, FullStatZnode {
    *
    * @param path the znode's path
    */
-  abstract int digest(String path, DataTreeOptions rules);
+  abstract int digest(String path, DataTreeOptions options);
 
   /** Returns whether a session owns the znode. */
   public final boolean isEphemeral() {
@@ -223,11 +223,11 @@ public abstract sealed class Znode permits CompactZnode, FullStatZnode {
      *
      * @param path the znode's path, which is part of its digest
      */
-    Znode build(String path, DataTreeOptions rules) {
+    Znode build(String path, DataTreeOptions options) {
       return CompactZnode.canRepresent(this)
           ? new CompactZnode(this)
           : new FullStatZnode(
-              this, ZnodeType.of(ephemeralOwner, rules), DataTreeDigest.of(path, this, rules));
+              this, ZnodeType.of(ephemeralOwner, options), DataTreeDigest.of(path, this, options));
     }
   }
 }

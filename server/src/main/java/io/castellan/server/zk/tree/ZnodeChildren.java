@@ -78,14 +78,14 @@ public final class ZnodeChildren {
             (ZnodeNameHashCollisionTree) slot, ZnodeNameCodec.of(path, from, end));
   }
 
-  private @Nullable Znode findSameName(Znode wanted, int hash) {
+  private @Nullable Znode findSameName(Znode target, int hash) {
     Object slot = slot(hash);
     if (slot instanceof Znode node) {
-      return sameName(node, wanted) ? node : null;
+      return sameName(node, target) ? node : null;
     }
     return slot == null
         ? null
-        : ZnodeNameHashCollisionTree.find((ZnodeNameHashCollisionTree) slot, wanted.nameBytes());
+        : ZnodeNameHashCollisionTree.find((ZnodeNameHashCollisionTree) slot, target.nameBytes());
   }
 
   /** Returns the znode or collision node in the slot for the hash, or null if the slot is empty. */
@@ -104,8 +104,8 @@ public final class ZnodeChildren {
     }
   }
 
-  private static boolean sameName(Znode one, Znode another) {
-    return ZnodeNameCodec.equal(one.nameBytes(), another.nameBytes());
+  private static boolean sameName(Znode first, Znode second) {
+    return ZnodeNameCodec.equal(first.nameBytes(), second.nameBytes());
   }
 
   /** Returns a copy with {@code node} added, replacing any child with the same name. */

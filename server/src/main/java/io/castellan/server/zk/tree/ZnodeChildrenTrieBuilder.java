@@ -53,9 +53,9 @@ final class ZnodeChildrenTrieBuilder {
       next[slot + 1] += next[slot];
     }
     for (int i = begin; i < end; i++) {
-      int at = begin + next[hashes[i] >>> shift & SLOTS - 1]++;
-      scratchNodes[at] = nodes[i];
-      scratchHashes[at] = hashes[i];
+      int position = begin + next[hashes[i] >>> shift & SLOTS - 1]++;
+      scratchNodes[position] = nodes[i];
+      scratchHashes[position] = hashes[i];
     }
     Object[] slots = new Object[Integer.bitCount(bitmap)];
     int slotBegin = begin;

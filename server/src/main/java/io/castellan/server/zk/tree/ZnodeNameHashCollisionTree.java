@@ -28,8 +28,8 @@ record ZnodeNameHashCollisionTree(
   }
 
   /** Returns the znode with the given name, or null. */
-  static @Nullable Znode find(@Nullable ZnodeNameHashCollisionTree nodes, byte[] name) {
-    ZnodeNameHashCollisionTree current = nodes;
+  static @Nullable Znode find(@Nullable ZnodeNameHashCollisionTree tree, byte[] name) {
+    ZnodeNameHashCollisionTree current = tree;
     while (current != null) {
       int order = Arrays.compare(name, current.node.nameBytes());
       if (order == 0) {
@@ -41,35 +41,35 @@ record ZnodeNameHashCollisionTree(
   }
 
   /** Returns a copy with {@code added} inserted, replacing any znode with the same name. */
-  static ZnodeNameHashCollisionTree with(@Nullable ZnodeNameHashCollisionTree nodes, Znode added) {
-    if (nodes == null) {
+  static ZnodeNameHashCollisionTree with(@Nullable ZnodeNameHashCollisionTree tree, Znode added) {
+    if (tree == null) {
       return of(added);
     }
-    int order = Arrays.compare(added.nameBytes(), nodes.node.nameBytes());
+    int order = Arrays.compare(added.nameBytes(), tree.node.nameBytes());
     if (order == 0) {
-      return new ZnodeNameHashCollisionTree(added, nodes.left, nodes.right, nodes.height);
+      return new ZnodeNameHashCollisionTree(added, tree.left, tree.right, tree.height);
     }
     return order < 0
-        ? balanced(nodes.node, with(nodes.left, added), nodes.right)
-        : balanced(nodes.node, nodes.left, with(nodes.right, added));
+        ? balanced(tree.node, with(tree.left, added), tree.right)
+        : balanced(tree.node, tree.left, with(tree.right, added));
   }
 
   /** Returns a copy without the named znode, or null if that leaves the tree empty. */
   static @Nullable ZnodeNameHashCollisionTree without(
-      @Nullable ZnodeNameHashCollisionTree nodes, byte[] name) {
-    if (nodes == null) {
+      @Nullable ZnodeNameHashCollisionTree tree, byte[] name) {
+    if (tree == null) {
       return null;
     }
-    int order = Arrays.compare(name, nodes.node.nameBytes());
+    int order = Arrays.compare(name, tree.node.nameBytes());
     if (order < 0) {
-      return balanced(nodes.node, without(nodes.left, name), nodes.right);
+      return balanced(tree.node, without(tree.left, name), tree.right);
     } else if (order > 0) {
-      return balanced(nodes.node, nodes.left, without(nodes.right, name));
-    } else if (nodes.right == null) {
-      return nodes.left;
+      return balanced(tree.node, tree.left, without(tree.right, name));
+    } else if (tree.right == null) {
+      return tree.left;
     }
-    Znode next = first(nodes.right);
-    return balanced(next, nodes.left, without(nodes.right, next.nameBytes()));
+    Znode next = first(tree.right);
+    return balanced(next, tree.left, without(tree.right, next.nameBytes()));
   }
 
   /** Returns whether the tree holds exactly one znode. */
@@ -88,8 +88,8 @@ record ZnodeNameHashCollisionTree(
     }
   }
 
-  private static Znode first(ZnodeNameHashCollisionTree nodes) {
-    ZnodeNameHashCollisionTree current = nodes;
+  private static Znode first(ZnodeNameHashCollisionTree tree) {
+    ZnodeNameHashCollisionTree current = tree;
     while (current.left != null) {
       current = current.left;
     }
@@ -129,7 +129,7 @@ record ZnodeNameHashCollisionTree(
         node, left, right, 1 + Math.max(height(left), height(right)));
   }
 
-  private static int height(@Nullable ZnodeNameHashCollisionTree nodes) {
-    return nodes == null ? 0 : nodes.height;
+  private static int height(@Nullable ZnodeNameHashCollisionTree tree) {
+    return tree == null ? 0 : tree.height;
   }
 }

@@ -122,24 +122,24 @@ final class ZnodeQuotaTracker {
     if (image.find(statsPath(prefix)) == null) {
       return image;
     }
-    long[] found = new long[2];
+    long[] countAndBytes = new long[2];
     Znode subtreeRoot = prefix.isEmpty() ? null : image.find(prefix);
     if (subtreeRoot != null) {
       ImmutableDataTree.forEachNodeFrom(
           subtreeRoot,
           node -> {
-            found[0]++;
-            found[1] += node.dataBytes();
+            countAndBytes[0]++;
+            countAndBytes[1] += node.dataBytes();
           });
     }
-    return writeStats(image, prefix, QuotaStatsTrack.of(found[0], found[1]));
+    return writeStats(image, prefix, QuotaStatsTrack.of(countAndBytes[0], countAndBytes[1]));
   }
 
   private static ImmutableDataTree writeStats(
-      ImmutableDataTree image, String prefix, QuotaStatsTrack text) {
-    DataTreeEditor edit = new DataTreeEditor(image);
-    edit.setDataWithoutStatChange(
-        statsPath(prefix), text.toString().getBytes(StandardCharsets.UTF_8));
-    return edit.image();
+      ImmutableDataTree image, String prefix, QuotaStatsTrack stats) {
+    DataTreeEditor editor = new DataTreeEditor(image);
+    editor.setDataWithoutStatChange(
+        statsPath(prefix), stats.toString().getBytes(StandardCharsets.UTF_8));
+    return editor.image();
   }
 }

@@ -36,8 +36,8 @@ public final class ZnodeTree {
   private long digestMismatchCount;
 
   /** Creates the empty tree of a new server. */
-  public ZnodeTree(DataTreeOptions rules) {
-    this.image = ImmutableDataTree.empty(rules);
+  public ZnodeTree(DataTreeOptions options) {
+    this.image = ImmutableDataTree.empty(options);
   }
 
   /** Returns the current tree image. */
@@ -108,7 +108,7 @@ public final class ZnodeTree {
    * @return the changes that it made
    */
   public List<ZnodeChange> apply(LoggedTxn txn) {
-    List<ZnodeChange> changes = commit(txn.header(), txn.txn(), plan(txn));
+    List<ZnodeChange> changes = commit(txn.header(), txn.txn(), computeResult(txn));
     TxnDigest digest = txn.digest();
     if (digest != null) {
       verifyDigest(digest);
@@ -117,10 +117,10 @@ public final class ZnodeTree {
   }
 
   /** Computes the result of a transaction that another server prepared, without applying it. */
-  public DataTreeEditor.EditResult plan(LoggedTxn txn) {
-    DataTreeEditor edit = new DataTreeEditor(image);
-    DataTreeTxnApplier.apply(edit, txn.header(), txn.txn(), acls, ephemerals);
-    return edit.finish();
+  public DataTreeEditor.EditResult computeResult(LoggedTxn txn) {
+    DataTreeEditor editor = new DataTreeEditor(image);
+    DataTreeTxnApplier.apply(editor, txn.header(), txn.txn(), acls, ephemerals);
+    return editor.finish();
   }
 
   /**
@@ -132,7 +132,7 @@ public final class ZnodeTree {
    */
   public boolean verifyDigest(TxnDigest expected) {
     boolean mismatch =
-        image.rules().digestEnabled()
+        image.options().digestEnabled()
             && expected.version() == TxnDigest.VERSION
             && expected.treeDigest() != image.digest();
     if (mismatch) {
@@ -155,7 +155,7 @@ public final class ZnodeTree {
       sessionTimeoutsMs.remove(header.sessionId());
     }
     lastZxid = header.zxid();
-    if (image.rules().digestEnabled()) {
+    if (image.options().digestEnabled()) {
       digests.onApplied(lastZxid, image.digest());
     }
     return result.changes();
@@ -190,7 +190,7 @@ public final class ZnodeTree {
    * Clears the state before a snapshot is loaded with {@link #loadSession} and {@link #loadNode}.
    */
   public void beginLoad(long zxid) {
-    loader = new SnapshotDataTreeBuilder(image.rules(), this::indexLoaded);
+    loader = new SnapshotDataTreeBuilder(image.options(), this::indexLoaded);
     digests.clear();
     sessionTimeoutsMs.clear();
     ephemerals.clear();
@@ -224,18 +224,18 @@ public final class ZnodeTree {
   }
 
   /** Replaces the state with a snapshot image from another server. */
-  public void load(ZkSnapshotState other) {
-    beginLoad(other.zxid());
-    sessionTimeoutsMs = new HashMap<>(other.sessions());
+  public void load(ZkSnapshotState snapshot) {
+    beginLoad(snapshot.zxid());
+    sessionTimeoutsMs = new HashMap<>(snapshot.sessions());
     ImmutableDataTree.forEachFrom(
         "",
-        other.tree().root(),
+        snapshot.tree().root(),
         (path, node) -> {
           if (node.kind() != ZnodeType.PERSISTENT) {
             indexLoaded(path, node);
           }
         });
-    endLoad(other.tree());
+    endLoad(snapshot.tree());
   }
 
   /**
@@ -245,9 +245,9 @@ public final class ZnodeTree {
    * @param version the configuration version
    */
   public void updateConfigZnode(byte[] text, long version, long nowMs) {
-    DataTreeEditor edit = new DataTreeEditor(image);
-    edit.setData(ImmutableDataTree.CONFIG, text, CONFIG_NODE_VERSION, version, nowMs);
-    image = edit.finish().image();
+    DataTreeEditor editor = new DataTreeEditor(image);
+    editor.setData(ImmutableDataTree.CONFIG, text, CONFIG_NODE_VERSION, version, nowMs);
+    image = editor.finish().image();
   }
 
   /** Advances the last zxid to the start of a new epoch, which has no transactions yet. */
@@ -310,11 +310,11 @@ public final class ZnodeTree {
                 orphans.addAll(paths);
               }
             });
-    DataTreeEditor edit = new DataTreeEditor(image);
+    DataTreeEditor editor = new DataTreeEditor(image);
     for (String path : orphans) {
-      edit.delete(path, lastZxid);
+      editor.delete(path, lastZxid);
     }
-    DataTreeEditor.EditResult result = edit.finish();
+    DataTreeEditor.EditResult result = editor.finish();
     image = result.image();
     for (ZnodeChange change : result.changes()) {
       ephemerals.remove(change.node().ephemeralOwner(), change.path());

@@ -26,14 +26,14 @@ public enum ZnodeType {
   private static final long TTL_FEATURE = 0;
 
   /** Returns the type that a stored ephemeralOwner value encodes. */
-  public static ZnodeType of(long owner, DataTreeOptions rules) {
+  public static ZnodeType of(long owner, DataTreeOptions options) {
     if (owner == 0) {
       return PERSISTENT;
     } else if (owner == CONTAINER_OWNER) {
       return CONTAINER;
-    } else if (rules.extendedTypesEnabled()
+    } else if (options.extendedTypesEnabled()
         && (owner >>> FEATURE_SHIFT == (EXTENDED << 16 | TTL_FEATURE)
-            || (rules.emulate353TtlNodes() && owner < 0))) {
+            || (options.emulate353TtlNodes() && owner < 0))) {
       return TTL;
     }
     return EPHEMERAL;

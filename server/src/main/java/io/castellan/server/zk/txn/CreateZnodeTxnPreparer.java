@@ -41,7 +41,7 @@ final class CreateZnodeTxnPreparer {
    * @param ttlMs the time to live, or null if the request has no such field
    */
   Txn create(
-      ZkTxnPrepareContext step,
+      ZkTxnPrepareContext context,
       String requestedPath,
       byte @Nullable [] data,
       List<Acl> requestedAcl,
@@ -49,11 +49,11 @@ final class CreateZnodeTxnPreparer {
       OpCode op,
       @Nullable Long ttlMs) {
     CreateMode mode = CreateMode.fromFlags(flags);
-    KeeperError modeError = checkMode(step, mode, ttlMs);
+    KeeperError modeError = checkMode(context, mode, ttlMs);
     if (mode == null || modeError != KeeperError.OK) {
       return ErrorTxn.of(modeError);
     }
-    long sessionId = step.request().sessionId();
+    long sessionId = context.request().sessionId();
     KeeperError sessionError =
         mode.isEphemeral() ? sessions.checkGlobal(sessionId) : sessions.check(sessionId);
     if (sessionError != KeeperError.OK) {
@@ -66,16 +66,16 @@ final class CreateZnodeTxnPreparer {
     if (slash < 0 || requestedPath.indexOf('\0') >= 0) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
-    ZkAclChecker.ResolvedAcl resolved = acls.resolve(requestedAcl, step);
+    ZkAclChecker.ResolvedAcl resolved = acls.resolve(requestedAcl, context);
     if (resolved.error() != KeeperError.OK) {
       return ErrorTxn.of(resolved.error());
     }
     List<Acl> acl = resolved.acl();
-    Znode parent = step.image().find(requestedPath.substring(0, slash));
+    Znode parent = context.image().find(requestedPath.substring(0, slash));
     if (parent == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }
-    if (!acls.allows(parent.acl(), Permission.CREATE, step.identities())) {
+    if (!acls.allows(parent.acl(), Permission.CREATE, context.identities())) {
       return ErrorTxn.of(KeeperError.NO_AUTH);
     }
     String path = requestedPath;
@@ -85,14 +85,14 @@ final class CreateZnodeTxnPreparer {
     if (!ZnodePathValidator.isValid(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
-    if (step.image().find(path) != null) {
+    if (context.image().find(path) != null) {
       return ErrorTxn.of(KeeperError.NODE_EXISTS);
     }
     if (parent.isEphemeral()) {
       return ErrorTxn.of(KeeperError.NO_CHILDREN_FOR_EPHEMERALS);
     }
     if (quotas.exceedsHardLimit(
-        step.image(), path, 1, data == null ? 0 : data.length, step.timeMs())) {
+        context.image(), path, 1, data == null ? 0 : data.length, context.timeMs())) {
       return ErrorTxn.of(KeeperError.QUOTA_EXCEEDED);
     }
     if (ttlMs != null && !mode.isTtl()) {
@@ -112,14 +112,14 @@ final class CreateZnodeTxnPreparer {
   }
 
   private static KeeperError checkMode(
-      ZkTxnPrepareContext step, @Nullable CreateMode mode, @Nullable Long ttlMs) {
+      ZkTxnPrepareContext context, @Nullable CreateMode mode, @Nullable Long ttlMs) {
     if (mode == null) {
       return KeeperError.BAD_ARGUMENTS;
     }
     if (!mode.isTtl()) {
       return ttlMs != null && ttlMs >= 0 ? KeeperError.BAD_ARGUMENTS : KeeperError.OK;
     }
-    if (!step.image().rules().extendedTypesEnabled()) {
+    if (!context.image().options().extendedTypesEnabled()) {
       return KeeperError.UNIMPLEMENTED;
     }
     return ttlMs == null || ttlMs <= 0 || ttlMs > ZnodeType.MAX_TTL_MS

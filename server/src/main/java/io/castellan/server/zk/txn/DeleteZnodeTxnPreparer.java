@@ -24,8 +24,8 @@ final class DeleteZnodeTxnPreparer {
   }
 
   /** Prepares a client's delete request. */
-  Txn delete(ZkTxnPrepareContext step, Delete.Request request) {
-    KeeperError sessionError = sessions.check(step.request().sessionId());
+  Txn delete(ZkTxnPrepareContext context, Delete.Request request) {
+    KeeperError sessionError = sessions.check(context.request().sessionId());
     if (sessionError != KeeperError.OK) {
       return ErrorTxn.of(sessionError);
     }
@@ -36,14 +36,14 @@ final class DeleteZnodeTxnPreparer {
     if (!isDeletable(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
-    Znode parent = step.image().find(path.substring(0, path.lastIndexOf('/')));
+    Znode parent = context.image().find(path.substring(0, path.lastIndexOf('/')));
     if (parent == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }
-    if (!acls.allows(parent.acl(), Permission.DELETE, step.identities())) {
+    if (!acls.allows(parent.acl(), Permission.DELETE, context.identities())) {
       return ErrorTxn.of(KeeperError.NO_AUTH);
     }
-    Znode node = step.image().find(path);
+    Znode node = context.image().find(path);
     if (node == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }
@@ -57,11 +57,11 @@ final class DeleteZnodeTxnPreparer {
   }
 
   /** Prepares the server's own deletion of an empty container or an expired TTL znode. */
-  static Txn deleteContainer(ZkTxnPrepareContext step, String path) {
+  static Txn deleteContainer(ZkTxnPrepareContext context, String path) {
     if (!isDeletable(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
-    Znode node = step.image().find(path);
+    Znode node = context.image().find(path);
     if (node == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }

@@ -44,7 +44,7 @@ public final class OutstandingZnodeChanges {
   }
 
   /** Adds the changes of a newly prepared transaction. */
-  void onPlanned(long zxid, DataTreeEditor.EditResult result) {
+  void onPrepared(long zxid, DataTreeEditor.EditResult result) {
     removeApplied();
     image = result.image();
     for (ZnodeChange change : result.changes()) {
@@ -61,8 +61,8 @@ public final class OutstandingZnodeChanges {
    * tree contains them, because a client that gets a response in the meantime can send another
    * request, which is prepared immediately.
    */
-  public void onCommitted(PreparedZkTxn planned) {
-    committed.add(planned);
+  public void onCommitted(PreparedZkTxn prepared) {
+    committed.add(prepared);
     removeApplied();
   }
 
@@ -72,12 +72,12 @@ public final class OutstandingZnodeChanges {
     }
   }
 
-  private void removeEphemeralsOf(PreparedZkTxn planned) {
-    for (ZnodeChange change : planned.result().changes()) {
+  private void removeEphemeralsOf(PreparedZkTxn prepared) {
+    for (ZnodeChange change : prepared.result().changes()) {
       if (change.kind() == ZnodeChange.Kind.CREATED && change.node().isEphemeral()) {
         long owner = change.node().ephemeralOwner();
         Deque<PendingEphemeral> created = ephemeralsBySession.get(owner);
-        while (created != null && !created.isEmpty() && created.element().zxid <= planned.zxid()) {
+        while (created != null && !created.isEmpty() && created.element().zxid <= prepared.zxid()) {
           created.remove();
         }
         if (created != null && created.isEmpty()) {

@@ -13,7 +13,7 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 public record PreparedZkTxn(LoggedTxn txn, DataTreeEditor.EditResult result) {
   /** Computes the result of another server's transaction on this server's tree. */
   public static PreparedZkTxn of(LoggedTxn txn, ZnodeTree tree) {
-    return new PreparedZkTxn(txn, tree.plan(txn));
+    return new PreparedZkTxn(txn, tree.computeResult(txn));
   }
 
   public long zxid() {

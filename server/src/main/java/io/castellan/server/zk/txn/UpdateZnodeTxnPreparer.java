@@ -44,21 +44,21 @@ final class UpdateZnodeTxnPreparer {
     return expectedVersion == ANY_VERSION || expectedVersion == version;
   }
 
-  Txn setData(ZkTxnPrepareContext step, SetData.Request request) {
-    KeeperError error = checkSessionAndPath(step, request.path());
+  Txn setData(ZkTxnPrepareContext context, SetData.Request request) {
+    KeeperError error = checkSessionAndPath(context, request.path());
     if (error != KeeperError.OK) {
       return ErrorTxn.of(error);
     }
-    Znode node = step.image().find(request.path());
+    Znode node = context.image().find(request.path());
     if (node == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }
-    if (!acls.allows(node.acl(), Permission.WRITE, step.identities())) {
+    if (!acls.allows(node.acl(), Permission.WRITE, context.identities())) {
       return ErrorTxn.of(KeeperError.NO_AUTH);
     }
     byte @Nullable [] data = request.data();
     long bytesDelta = (data == null ? 0 : data.length) - (long) node.dataBytes();
-    if (quotas.exceedsHardLimit(step.image(), request.path(), 0, bytesDelta, step.timeMs())) {
+    if (quotas.exceedsHardLimit(context.image(), request.path(), 0, bytesDelta, context.timeMs())) {
       return ErrorTxn.of(KeeperError.QUOTA_EXCEEDED);
     }
     if (!versionMatches(request.version(), node.version())) {
@@ -67,20 +67,20 @@ final class UpdateZnodeTxnPreparer {
     return new SetDataTxn(request.path(), data, node.version() + 1);
   }
 
-  Txn setAcl(ZkTxnPrepareContext step, SetAcl.Request request) {
-    KeeperError error = checkSessionAndPath(step, request.path());
+  Txn setAcl(ZkTxnPrepareContext context, SetAcl.Request request) {
+    KeeperError error = checkSessionAndPath(context, request.path());
     if (error != KeeperError.OK) {
       return ErrorTxn.of(error);
     }
-    ZkAclChecker.ResolvedAcl resolved = acls.resolve(request.acl(), step);
+    ZkAclChecker.ResolvedAcl resolved = acls.resolve(request.acl(), context);
     if (resolved.error() != KeeperError.OK) {
       return ErrorTxn.of(resolved.error());
     }
-    Znode node = step.image().find(request.path());
+    Znode node = context.image().find(request.path());
     if (node == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }
-    if (!acls.allows(node.acl(), Permission.ADMIN, step.identities())) {
+    if (!acls.allows(node.acl(), Permission.ADMIN, context.identities())) {
       return ErrorTxn.of(KeeperError.NO_AUTH);
     }
     if (!versionMatches(request.version(), node.aversion())) {
@@ -89,16 +89,16 @@ final class UpdateZnodeTxnPreparer {
     return new SetAclTxn(request.path(), resolved.acl(), node.aversion() + 1);
   }
 
-  Txn check(ZkTxnPrepareContext step, Check.Request request) {
-    KeeperError error = checkSessionAndPath(step, request.path());
+  Txn check(ZkTxnPrepareContext context, Check.Request request) {
+    KeeperError error = checkSessionAndPath(context, request.path());
     if (error != KeeperError.OK) {
       return ErrorTxn.of(error);
     }
-    Znode node = step.image().find(request.path());
+    Znode node = context.image().find(request.path());
     if (node == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }
-    if (!acls.allows(node.acl(), Permission.READ, step.identities())) {
+    if (!acls.allows(node.acl(), Permission.READ, context.identities())) {
       return ErrorTxn.of(KeeperError.NO_AUTH);
     }
     if (!versionMatches(request.version(), node.version())) {
@@ -111,28 +111,28 @@ final class UpdateZnodeTxnPreparer {
    * Prepares a reconfig. It requires WRITE permission on {@code /zookeeper/config}, which is
    * checked last.
    */
-  Txn reconfig(ZkTxnPrepareContext step, Reconfig.Request request, ReconfigValidator rule) {
-    KeeperError sessionError = sessions.check(step.request().sessionId());
+  Txn reconfig(ZkTxnPrepareContext context, Reconfig.Request request, ReconfigValidator validator) {
+    KeeperError sessionError = sessions.check(context.request().sessionId());
     if (sessionError != KeeperError.OK) {
       return ErrorTxn.of(sessionError);
     }
-    ReconfigValidator.ReconfigPlan outcome = rule.validate(request, step.zxid());
-    if (outcome.error() != KeeperError.OK) {
-      return ErrorTxn.of(outcome.error());
+    ReconfigValidator.ReconfigPlan plan = validator.validate(request, context.zxid());
+    if (plan.error() != KeeperError.OK) {
+      return ErrorTxn.of(plan.error());
     }
-    Znode node = step.image().find(ImmutableDataTree.CONFIG);
+    Znode node = context.image().find(ImmutableDataTree.CONFIG);
     if (node == null) {
       return ErrorTxn.of(KeeperError.NO_NODE);
     }
-    if (!acls.allows(node.acl(), Permission.WRITE, step.identities())) {
+    if (!acls.allows(node.acl(), Permission.WRITE, context.identities())) {
       return ErrorTxn.of(KeeperError.NO_AUTH);
     }
-    byte[] config = outcome.config().getBytes(StandardCharsets.UTF_8);
+    byte[] config = plan.config().getBytes(StandardCharsets.UTF_8);
     return new SetDataTxn(ImmutableDataTree.CONFIG, config, ANY_VERSION);
   }
 
-  private KeeperError checkSessionAndPath(ZkTxnPrepareContext step, String path) {
-    KeeperError sessionError = sessions.check(step.request().sessionId());
+  private KeeperError checkSessionAndPath(ZkTxnPrepareContext context, String path) {
+    KeeperError sessionError = sessions.check(context.request().sessionId());
     if (sessionError != KeeperError.OK) {
       return sessionError;
     }

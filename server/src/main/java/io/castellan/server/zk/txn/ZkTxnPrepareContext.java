@@ -10,14 +10,14 @@ import java.util.List;
 /**
  * The state of one request while its transaction is being prepared.
  *
- * @param edit the editor on the tree with all outstanding changes, including earlier operations of
- *     the same multi
+ * @param editor the editor on the tree with all outstanding changes, including earlier operations
+ *     of the same multi
  * @param timeMs the wall-clock time of the transaction
  */
 record ZkTxnPrepareContext(
     ZkWriteRequest request,
     OutstandingZnodeChanges pending,
-    DataTreeEditor edit,
+    DataTreeEditor editor,
     long zxid,
     long timeMs) {
   TxnHeader header(OpCode type) {
@@ -25,7 +25,7 @@ record ZkTxnPrepareContext(
   }
 
   ImmutableDataTree image() {
-    return edit.image();
+    return editor.image();
   }
 
   List<Id> identities() {

@@ -47,27 +47,27 @@ public final class ZkTxnPreparer {
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
-  private final ZkTxnPreparerConfig settings;
+  private final ZkTxnPreparerConfig config;
   private final ZkWriteAclChecker acls;
-  private final CreateZnodeTxnPreparer createPlanner;
-  private final DeleteZnodeTxnPreparer deletePlanner;
-  private final UpdateZnodeTxnPreparer updatePlanner;
+  private final CreateZnodeTxnPreparer createPreparer;
+  private final DeleteZnodeTxnPreparer deletePreparer;
+  private final UpdateZnodeTxnPreparer updatePreparer;
   private ReconfigValidator reconfigValidator = ReconfigValidator.STANDALONE;
 
   /**
    * Creates a transaction preparer.
    *
-   * @param rules checks permissions
+   * @param aclChecker checks permissions
    * @param sessions checks that sessions are alive
    */
   public ZkTxnPreparer(
-      ZkAclChecker rules, ZkSessionValidator sessions, ZkTxnPreparerConfig settings) {
-    ZnodeQuotaEnforcer quotas = new ZnodeQuotaEnforcer(settings.enforceQuota());
-    this.settings = settings;
-    this.acls = new ZkWriteAclChecker(rules, settings.limits().maxAclExpansionBytes());
-    this.createPlanner = new CreateZnodeTxnPreparer(acls, sessions, quotas);
-    this.deletePlanner = new DeleteZnodeTxnPreparer(acls, sessions);
-    this.updatePlanner = new UpdateZnodeTxnPreparer(acls, sessions, quotas);
+      ZkAclChecker aclChecker, ZkSessionValidator sessions, ZkTxnPreparerConfig config) {
+    ZnodeQuotaEnforcer quotas = new ZnodeQuotaEnforcer(config.enforceQuota());
+    this.config = config;
+    this.acls = new ZkWriteAclChecker(aclChecker, config.limits().maxAclExpansionBytes());
+    this.createPreparer = new CreateZnodeTxnPreparer(acls, sessions, quotas);
+    this.deletePreparer = new DeleteZnodeTxnPreparer(acls, sessions);
+    this.updatePreparer = new UpdateZnodeTxnPreparer(acls, sessions, quotas);
   }
 
   /** Sets the validator for reconfig requests. */
@@ -81,24 +81,24 @@ public final class ZkTxnPreparer {
    * @param zxid the transaction's zxid, one more than the previous one
    * @param timeMs the wall-clock time in epoch milliseconds
    */
-  public PreparedZkTxn plan(
+  public PreparedZkTxn prepare(
       ZkWriteRequest request, OutstandingZnodeChanges pending, long zxid, long timeMs) {
-    DataTreeEditor edit = new DataTreeEditor(pending.image());
-    ZkTxnPrepareContext step = new ZkTxnPrepareContext(request, pending, edit, zxid, timeMs);
-    Txn txn = planOrFail(step);
+    DataTreeEditor editor = new DataTreeEditor(pending.image());
+    ZkTxnPrepareContext context = new ZkTxnPrepareContext(request, pending, editor, zxid, timeMs);
+    Txn txn = prepareOrFail(context);
     DataTreeEditor.EditResult result;
     if (hasFailed(txn)) {
       result = new DataTreeEditor.EditResult(pending.image(), List.of());
     } else {
-      result = edit.finish();
+      result = editor.finish();
     }
-    pending.onPlanned(zxid, result);
+    pending.onPrepared(zxid, result);
     OpCode type = txn instanceof ErrorTxn ? OpCode.ERROR : request.op();
     TxnDigest digest =
-        result.image().rules().digestEnabled()
+        result.image().options().digestEnabled()
             ? new TxnDigest(TxnDigest.VERSION, result.image().digest())
             : null;
-    return new PreparedZkTxn(new LoggedTxn(step.header(type), txn, digest), result);
+    return new PreparedZkTxn(new LoggedTxn(context.header(type), txn, digest), result);
   }
 
   /**
@@ -107,12 +107,12 @@ public final class ZkTxnPreparer {
    * in createSession or closeSession is rethrown, because the session table would no longer match
    * the log.
    */
-  private Txn planOrFail(ZkTxnPrepareContext step) {
-    ZkWriteRequest request = step.request();
+  private Txn prepareOrFail(ZkTxnPrepareContext context) {
+    ZkWriteRequest request = context.request();
     try {
       return request.body() instanceof Multi.Request multi
-          ? planMulti(step, multi.parts())
-          : planOperation(step, request.op(), request.body());
+          ? prepareMulti(context, multi.parts())
+          : prepareOperation(context, request.op(), request.body());
     } catch (RuntimeException e) {
       if (request.op() == OpCode.CREATE_SESSION || request.op() == OpCode.CLOSE_SESSION) {
         throw e;
@@ -135,41 +135,41 @@ public final class ZkTxnPreparer {
             && multi.parts().stream().anyMatch(part -> part.txn() instanceof ErrorTxn));
   }
 
-  private Txn planOperation(ZkTxnPrepareContext step, OpCode op, Object body) {
-    Txn txn = buildTxn(step, op, body);
+  private Txn prepareOperation(ZkTxnPrepareContext context, OpCode op, Object body) {
+    Txn txn = buildTxn(context, op, body);
     DataTreeTxnApplier.apply(
-        step.edit(),
-        step.header(op),
+        context.editor(),
+        context.header(op),
         txn,
-        step.pending().applied().acls(),
-        step.pending().applied().ephemerals());
+        context.pending().applied().acls(),
+        context.pending().applied().ephemerals());
     return txn;
   }
 
-  private Txn buildTxn(ZkTxnPrepareContext step, OpCode op, Object body) {
+  private Txn buildTxn(ZkTxnPrepareContext context, OpCode op, Object body) {
     if (body instanceof Create.Request create) {
-      return createPlanner.create(
-          step, create.path(), create.data(), create.acl(), create.flags(), op, null);
+      return createPreparer.create(
+          context, create.path(), create.data(), create.acl(), create.flags(), op, null);
     } else if (body instanceof CreateTtl.Request create) {
-      return createPlanner.create(
-          step, create.path(), create.data(), create.acl(), create.flags(), op, create.ttlMs());
+      return createPreparer.create(
+          context, create.path(), create.data(), create.acl(), create.flags(), op, create.ttlMs());
     } else if (body instanceof Delete.Request delete) {
-      return deletePlanner.delete(step, delete);
+      return deletePreparer.delete(context, delete);
     } else if (body instanceof DeleteContainer.Request delete) {
-      return DeleteZnodeTxnPreparer.deleteContainer(step, delete.path());
+      return DeleteZnodeTxnPreparer.deleteContainer(context, delete.path());
     } else if (body instanceof SetData.Request set) {
-      return updatePlanner.setData(step, set);
+      return updatePreparer.setData(context, set);
     } else if (body instanceof SetAcl.Request set) {
-      return updatePlanner.setAcl(step, set);
+      return updatePreparer.setAcl(context, set);
     } else if (body instanceof Check.Request check) {
-      return updatePlanner.check(step, check);
+      return updatePreparer.check(context, check);
     } else if (body instanceof CreateSession.Request create) {
       return new CreateSessionTxn(create.timeoutMs());
     } else if (op == OpCode.CLOSE_SESSION) {
-      return closeSession(step);
+      return closeSession(context);
     } else if (body instanceof Reconfig.Request reconfig) {
-      return settings.reconfigEnabled()
-          ? updatePlanner.reconfig(step, reconfig, reconfigValidator)
+      return config.reconfigEnabled()
+          ? updatePreparer.reconfig(context, reconfig, reconfigValidator)
           : ErrorTxn.of(KeeperError.RECONFIG_DISABLED);
     } else if (body instanceof ZkWriteRequest.UndecodableBody) {
       return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
@@ -178,15 +178,15 @@ public final class ZkTxnPreparer {
         "Cannot prepare a transaction for " + op + ", which is not a write operation");
   }
 
-  private Txn planMulti(ZkTxnPrepareContext step, List<Multi.Part> parts) {
-    if (parts.size() > settings.limits().maxMultiOps()) {
+  private Txn prepareMulti(ZkTxnPrepareContext context, List<Multi.Part> parts) {
+    if (parts.size() > config.limits().maxMultiOps()) {
       log.warn(
           "Rejected a multi with too many operations; split it or raise -D{} operations={} limit={}"
               + " session=0x{}",
           ZkRequestLimits.MULTI_OPS,
           parts.size(),
-          settings.limits().maxMultiOps(),
-          Long.toHexString(step.request().sessionId()));
+          config.limits().maxMultiOps(),
+          Long.toHexString(context.request().sessionId()));
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
     for (Multi.Part part : parts) {
@@ -203,15 +203,15 @@ public final class ZkTxnPreparer {
         txns.add(errorPart(ErrorTxn.of(KeeperError.RUNTIME_INCONSISTENCY)));
         continue;
       }
-      Txn txn = planOperation(step, part.type(), part.op());
-      long maxRecountedNodes = 2L * step.image().count() + EXTRA_RECOUNTED_NODES;
-      if (step.edit().recountedNodes() > maxRecountedNodes) {
+      Txn txn = prepareOperation(context, part.type(), part.op());
+      long maxRecountedNodes = 2L * context.image().count() + EXTRA_RECOUNTED_NODES;
+      if (context.editor().recountedNodes() > maxRecountedNodes) {
         log.warn(
             "Rejected a multi that creates too many quotas on large subtrees; create them in"
                 + " separate requests recountedNodes={} limit={} session=0x{}",
-            step.edit().recountedNodes(),
+            context.editor().recountedNodes(),
             maxRecountedNodes,
-            Long.toHexString(step.request().sessionId()));
+            Long.toHexString(context.request().sessionId()));
         return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
       }
       if (txn instanceof ErrorTxn error) {
@@ -244,13 +244,13 @@ public final class ZkTxnPreparer {
     return new MultiTxn.Part(OpCode.ERROR.code(), error);
   }
 
-  private Txn closeSession(ZkTxnPrepareContext step) {
-    List<String> paths = step.pending().ephemeralsOf(step.request().sessionId());
+  private Txn closeSession(ZkTxnPrepareContext context) {
+    List<String> paths = context.pending().ephemeralsOf(context.request().sessionId());
     // Delete the ephemerals here. If the transaction does not list their paths, applying it would
     // consult only the applied tree and miss the ephemerals that are still outstanding.
     for (String path : paths) {
-      step.edit().delete(path, step.zxid());
+      context.editor().delete(path, context.zxid());
     }
-    return new CloseSessionTxn(settings.closeSessionTxnEnabled() ? paths : null);
+    return new CloseSessionTxn(config.closeSessionTxnEnabled() ? paths : null);
   }
 }

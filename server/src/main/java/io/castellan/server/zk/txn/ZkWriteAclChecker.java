@@ -18,14 +18,14 @@ import org.slf4j.LoggerFactory;
 final class ZkWriteAclChecker {
   private static final Logger log = LoggerFactory.getLogger(ZkWriteAclChecker.class);
 
-  private final ZkAclChecker rules;
+  private final ZkAclChecker aclChecker;
   private final ZnodeAclDecisionCache cache;
   private final int maxExpansionBytes;
   private long expansionBytes;
 
-  ZkWriteAclChecker(ZkAclChecker rules, int maxExpansionBytes) {
-    this.rules = rules;
-    this.cache = new ZnodeAclDecisionCache(rules);
+  ZkWriteAclChecker(ZkAclChecker aclChecker, int maxExpansionBytes) {
+    this.aclChecker = aclChecker;
+    this.cache = new ZnodeAclDecisionCache(aclChecker);
     this.maxExpansionBytes = maxExpansionBytes;
   }
 
@@ -33,9 +33,9 @@ final class ZkWriteAclChecker {
     return cache.allows(acl, permission, identities);
   }
 
-  ZkAclChecker.ResolvedAcl resolve(List<Acl> requested, ZkTxnPrepareContext step) {
+  ZkAclChecker.ResolvedAcl resolve(List<Acl> requested, ZkTxnPrepareContext context) {
     ZkAclChecker.ResolvedAcl resolved =
-        rules.resolve(requested, step.identities(), maxExpansionBytes - expansionBytes);
+        aclChecker.resolve(requested, context.identities(), maxExpansionBytes - expansionBytes);
     expansionBytes += resolved.expansionBytes();
     if (expansionBytes > maxExpansionBytes) {
       log.warn(
@@ -44,8 +44,8 @@ final class ZkWriteAclChecker {
               + " limit={} identities={} session=0x{}",
           ZkRequestLimits.ACL_EXPANSION_BYTES,
           maxExpansionBytes,
-          step.identities().size(),
-          Long.toHexString(step.request().sessionId()));
+          context.identities().size(),
+          Long.toHexString(context.request().sessionId()));
     }
     return resolved;
   }

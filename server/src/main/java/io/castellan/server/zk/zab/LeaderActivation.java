@@ -24,12 +24,12 @@ final class LeaderActivation {
   private final ZabLeaderConfig config;
   private final ZabEpochNegotiator epochNegotiator;
   private final ConnectedLearnerRegistry learners;
-  private final LeaderReconfigHandler quorumConfig;
+  private final LeaderReconfigHandler reconfigHandler;
   private final LearnerSyncSender syncSender;
   private final ZabBroadcastPhase broadcast;
-  private final Set<Long> synced = new HashSet<>();
+  private final Set<Long> syncedVoters = new HashSet<>();
 
-  private LongUnaryOperator historyEpochs = serverId -> -1;
+  private LongUnaryOperator currentEpochs = serverId -> -1;
   private ZabLeaderRole.LookingCheck lookingCheck = (serverId, sinceMs) -> false;
   private ZabPhase phase = ZabPhase.DISCOVERY;
   private long phaseStartMs;
@@ -39,22 +39,22 @@ final class LeaderActivation {
       PeerEpochAndZxidState diskState,
       ZabLeaderConfig config,
       ConnectedLearnerRegistry learners,
-      LeaderReconfigHandler quorumConfig,
+      LeaderReconfigHandler reconfigHandler,
       LearnerSyncSender syncSender,
       ZabBroadcastPhase broadcast) {
     this.diskState = diskState;
     this.config = config;
-    this.epochNegotiator = new ZabEpochNegotiator(quorumConfig.quorumVerifier());
+    this.epochNegotiator = new ZabEpochNegotiator(reconfigHandler.quorumVerifier());
     this.learners = learners;
-    this.quorumConfig = quorumConfig;
+    this.reconfigHandler = reconfigHandler;
     this.syncSender = syncSender;
     this.broadcast = broadcast;
   }
 
-  void begin(long nowMs, List<ZabAction> steps) {
+  void begin(long nowMs, List<ZabAction> actions) {
     phaseStartMs = nowMs;
     lastProgressMs = nowMs;
-    recordAcceptedEpoch(diskState.serverId(), diskState.acceptedEpoch(), nowMs, steps);
+    recordAcceptedEpoch(diskState.serverId(), diskState.acceptedEpoch(), nowMs, actions);
   }
 
   /**
@@ -62,7 +62,7 @@ final class LeaderActivation {
    * whether it was recently LOOKING.
    */
   void setElectionView(LongUnaryOperator epochs, ZabLeaderRole.LookingCheck recentlyLooking) {
-    historyEpochs = epochs;
+    currentEpochs = epochs;
     lookingCheck = recentlyLooking;
   }
 
@@ -88,49 +88,49 @@ final class LeaderActivation {
 
   /** Handles FOLLOWERINFO or OBSERVERINFO, the first packet from a learner. */
   void onLearnerInfo(
-      long connection, ZabMessage.LearnerInfo learnerInfo, long nowMs, List<ZabAction> steps) {
+      long connection, ZabMessage.LearnerInfo learnerInfo, long nowMs, List<ZabAction> actions) {
     if (learners.find(connection) != null) {
-      drop(connection, "the learner sent FOLLOWERINFO or OBSERVERINFO twice", steps);
+      drop(connection, "the learner sent FOLLOWERINFO or OBSERVERINFO twice", actions);
       return;
     }
-    if (learnerInfo.configVersion() > quorumConfig.active().version()) {
+    if (learnerInfo.configVersion() > reconfigHandler.active().version()) {
       String reason =
           "the learner has a newer config than the leader, version "
               + Zxid.hex(learnerInfo.configVersion())
               + " (expected: <= "
-              + Zxid.hex(quorumConfig.active().version())
+              + Zxid.hex(reconfigHandler.active().version())
               + ")";
-      drop(connection, reason, steps);
+      drop(connection, reason, actions);
       return;
     }
     long maxEpoch = Math.min(diskState.acceptedEpoch() + MAX_EPOCHS_AHEAD, MAX_EPOCH - 1);
     if (learnerInfo.acceptedEpoch() > maxEpoch) {
       String reason = "the learner's acceptedEpoch %d is implausibly high (expected: <= %d)";
-      drop(connection, reason.formatted(learnerInfo.acceptedEpoch(), maxEpoch), steps);
+      drop(connection, reason.formatted(learnerInfo.acceptedEpoch(), maxEpoch), actions);
       return;
     }
     long serverId = learnerInfo.serverId();
     ConnectedLearner previous = learners.findServer(serverId);
     if (previous != null) {
-      drop(previous.connection, "server " + serverId + " reconnected", steps);
+      drop(previous.connection, "server " + serverId + " reconnected", actions);
     }
     ConnectedLearner learner =
         new ConnectedLearner(connection, serverId, learnerInfo.observer(), nowMs);
     learners.add(learner);
-    boolean isVoter = quorumConfig.isVoter(learner);
+    boolean isVoter = reconfigHandler.isVoter(learner);
     if (epochNegotiator.epoch().isPresent()) {
       if (isVoter && hasForeignHistory(serverId)) {
-        steps.add(new ZabAction.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
+        actions.add(new ZabAction.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
         String reason =
             "server "
                 + serverId
                 + " has currentEpoch "
-                + historyEpochs.applyAsLong(serverId)
+                + currentEpochs.applyAsLong(serverId)
                 + ", but this ensemble has only reached epoch "
                 + epoch()
                 + ": its data directory belongs to another ensemble, or the other servers have lost"
                 + " their data";
-        drop(connection, reason, steps);
+        drop(connection, reason, actions);
         return;
       }
       boolean recentlyLooking =
@@ -141,7 +141,7 @@ final class LeaderActivation {
         // it permanently; stepping down starts a new epoch that includes it. Any connection can
         // claim a later epoch, so the voter must also have been seen LOOKING recently. If its
         // notification was missed, it will start another election.
-        steps.add(
+        actions.add(
             new ZabAction.LeaveRole(
                 "server "
                     + serverId
@@ -151,9 +151,9 @@ final class LeaderActivation {
                     + epoch()));
         return;
       }
-      steps.add(new ZabAction.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
+      actions.add(new ZabAction.Send(List.of(connection), new ZabMessage.LeaderInfo(epoch())));
     } else if (isVoter) {
-      recordAcceptedEpoch(serverId, learnerInfo.acceptedEpoch(), nowMs, steps);
+      recordAcceptedEpoch(serverId, learnerInfo.acceptedEpoch(), nowMs, actions);
     }
   }
 
@@ -164,74 +164,74 @@ final class LeaderActivation {
    * ensemble's data.
    */
   private boolean hasForeignHistory(long serverId) {
-    if (!isEstablished() || historyEpochs.applyAsLong(serverId) <= epoch()) {
+    if (!isEstablished() || currentEpochs.applyAsLong(serverId) <= epoch()) {
       return false;
     }
     Set<Long> following = learners.syncedIds(Long.MIN_VALUE);
     following.add(diskState.serverId());
-    return quorumConfig.quorumVerifier().isQuorum(following);
+    return reconfigHandler.quorumVerifier().isQuorum(following);
   }
 
   private void recordAcceptedEpoch(
-      long serverId, long acceptedEpoch, long nowMs, List<ZabAction> steps) {
+      long serverId, long acceptedEpoch, long nowMs, List<ZabAction> actions) {
     if (!epochNegotiator.onAcceptedEpoch(serverId, acceptedEpoch)) {
       return;
     }
-    quorumConfig.onEpoch(epoch(), steps);
-    steps.add(new ZabAction.WriteAcceptedEpoch(epoch()));
-    List<Long> all = learners.connections(ConnectedLearner.Stage.CONNECTED);
-    if (!all.isEmpty()) {
-      steps.add(new ZabAction.Send(all, new ZabMessage.LeaderInfo(epoch())));
+    reconfigHandler.onEpoch(epoch(), actions);
+    actions.add(new ZabAction.WriteAcceptedEpoch(epoch()));
+    List<Long> connections = learners.connections(ConnectedLearner.Stage.CONNECTED);
+    if (!connections.isEmpty()) {
+      actions.add(new ZabAction.Send(connections, new ZabMessage.LeaderInfo(epoch())));
     }
     phaseStartMs = nowMs;
     if (epochNegotiator.onAckEpoch(diskState.serverId())) {
-      startSynchronization(nowMs, steps);
+      startSynchronization(nowMs, actions);
     }
   }
 
   void onAckEpoch(
-      ConnectedLearner learner, ZabMessage.AckEpoch ackEpoch, long nowMs, List<ZabAction> steps) {
+      ConnectedLearner learner, ZabMessage.AckEpoch ackEpoch, long nowMs, List<ZabAction> actions) {
     if (learner.stage != ConnectedLearner.Stage.CONNECTED || epochNegotiator.epoch().isEmpty()) {
-      drop(learner.connection, "the learner sent an unexpected ACKEPOCH", steps);
+      drop(learner.connection, "the learner sent an unexpected ACKEPOCH", actions);
       return;
     }
     boolean countsTowardQuorum = ackEpoch.currentEpoch() != ZabMessage.AckEpoch.ALREADY_ACCEPTED;
     if (phase == ZabPhase.DISCOVERY
         && countsTowardQuorum
         && diskState.isBehind(ackEpoch.currentEpoch(), ackEpoch.lastZxid())) {
-      drop(learner.connection, learner + diskState.describeLearnerAhead(ackEpoch), steps);
+      drop(learner.connection, learner + diskState.describeLearnerAhead(ackEpoch), actions);
       return;
     }
     learner.stage = ConnectedLearner.Stage.EPOCH_ACKED;
     learner.lastZxid = ackEpoch.lastZxid();
     if (phase != ZabPhase.DISCOVERY) {
-      syncSender.begin(learner, epoch(), steps);
-    } else if (quorumConfig.isVoter(learner)
+      syncSender.begin(learner, epoch(), actions);
+    } else if (reconfigHandler.isVoter(learner)
         && countsTowardQuorum
         && epochNegotiator.onAckEpoch(learner.serverId)) {
-      startSynchronization(nowMs, steps);
+      startSynchronization(nowMs, actions);
     }
   }
 
-  private void startSynchronization(long nowMs, List<ZabAction> steps) {
+  private void startSynchronization(long nowMs, List<ZabAction> actions) {
     phase = ZabPhase.SYNCHRONIZATION;
     phaseStartMs = nowMs;
     // Persist currentEpoch before any learner is synced. Otherwise a learner could reach a
     // currentEpoch that this server lacks after a crash, and this server could still become leader
     // again.
-    steps.add(new ZabAction.WriteCurrentEpoch(epoch()));
+    actions.add(new ZabAction.WriteCurrentEpoch(epoch()));
     for (ConnectedLearner learner : learners.at(ConnectedLearner.Stage.EPOCH_ACKED)) {
-      syncSender.begin(learner, epoch(), steps);
+      syncSender.begin(learner, epoch(), actions);
     }
-    synced.add(diskState.serverId());
-    establishIfSynced(nowMs, steps);
+    syncedVoters.add(diskState.serverId());
+    establishIfSynced(nowMs, actions);
   }
 
   /** Handles the result of searching the transaction log for a learner's last zxid. */
-  void onLogSearched(long connection, boolean found, List<ZabAction> steps) {
+  void onLogSearched(long connection, boolean found, List<ZabAction> actions) {
     ConnectedLearner learner = learners.find(connection);
     if (learner != null) {
-      syncSender.onLogSearched(learner, found, epoch(), steps);
+      syncSender.onLogSearched(learner, found, epoch(), actions);
     }
   }
 
@@ -239,35 +239,35 @@ final class LeaderActivation {
    * Handles the ACK of NEWLEADER: the learner has fsynced the history. The learner repeats this ACK
    * when it starts serving.
    */
-  void onNewLeaderAck(ConnectedLearner learner, long zxid, long nowMs, List<ZabAction> steps) {
+  void onNewLeaderAck(ConnectedLearner learner, long zxid, long nowMs, List<ZabAction> actions) {
     if (learner.stage != ConnectedLearner.Stage.SYNCING || Zxid.epoch(zxid) != epoch()) {
       return;
     }
     learner.stage = ConnectedLearner.Stage.SYNCED;
     learner.syncedMs = nowMs;
     if (isEstablished()) {
-      steps.add(new ZabAction.Send(List.of(learner.connection), new ZabMessage.UpToDate()));
-    } else if (quorumConfig.isVoter(learner)) {
-      synced.add(learner.serverId);
-      establishIfSynced(nowMs, steps);
+      actions.add(new ZabAction.Send(List.of(learner.connection), new ZabMessage.UpToDate()));
+    } else if (reconfigHandler.isVoter(learner)) {
+      syncedVoters.add(learner.serverId);
+      establishIfSynced(nowMs, actions);
     }
   }
 
-  private void establishIfSynced(long nowMs, List<ZabAction> steps) {
-    if (!quorumConfig.quorumVerifier().isQuorum(synced)) {
+  private void establishIfSynced(long nowMs, List<ZabAction> actions) {
+    if (!reconfigHandler.quorumVerifier().isQuorum(syncedVoters)) {
       return;
     }
-    boolean remainsLeader = quorumConfig.activate(steps);
+    boolean remainsLeader = reconfigHandler.activate(actions);
     phase = ZabPhase.BROADCAST;
     phaseStartMs = nowMs;
     broadcast.begin(Zxid.first(epoch()));
-    steps.add(new ZabAction.StartServing(epoch(), Zxid.first(epoch())));
+    actions.add(new ZabAction.StartServing(epoch(), Zxid.first(epoch())));
     List<Long> upToDate = learners.connections(ConnectedLearner.Stage.SYNCED);
     if (!upToDate.isEmpty()) {
-      steps.add(new ZabAction.Send(upToDate, new ZabMessage.UpToDate()));
+      actions.add(new ZabAction.Send(upToDate, new ZabMessage.UpToDate()));
     }
     if (!remainsLeader) {
-      steps.add(
+      actions.add(
           new ZabAction.LeaveRole(
               "the new config removes this server or changes its role or address"));
     }
@@ -275,17 +275,17 @@ final class LeaderActivation {
 
   /** Records sync progress. Progress by a voter restarts the timeout for forming a quorum. */
   void onTransferProgress(ConnectedLearner learner, long nowMs) {
-    if (learner.stage == ConnectedLearner.Stage.SYNCING && quorumConfig.isVoter(learner)) {
+    if (learner.stage == ConnectedLearner.Stage.SYNCING && reconfigHandler.isVoter(learner)) {
       lastProgressMs = nowMs;
     }
   }
 
   /** Leaves the leader role if the current phase has not reached a quorum within its time limit. */
-  void checkQuorumTimeout(long nowMs, List<ZabAction> steps) {
+  void checkQuorumTimeout(long nowMs, List<ZabAction> actions) {
     long limitMs =
         phase == ZabPhase.DISCOVERY ? config.discoveryTimeoutMs() : config.timeouts().initMs();
     if (!isEstablished() && nowMs - Math.max(phaseStartMs, lastProgressMs) > limitMs) {
-      steps.add(
+      actions.add(
           new ZabAction.LeaveRole(
               "timed out waiting for a quorum after "
                   + limitMs
@@ -301,14 +301,14 @@ final class LeaderActivation {
     if (removed != null) {
       broadcast.onLearnerRemoved(removed.serverId);
       if (!isEstablished()) {
-        synced.remove(removed.serverId);
+        syncedVoters.remove(removed.serverId);
       }
     }
   }
 
   /** Removes a learner and closes its connection. */
-  void drop(long connection, String reason, List<ZabAction> steps) {
+  void drop(long connection, String reason, List<ZabAction> actions) {
     removeLearner(connection);
-    steps.add(new ZabAction.DropLearner(connection, reason));
+    actions.add(new ZabAction.DropLearner(connection, reason));
   }
 }

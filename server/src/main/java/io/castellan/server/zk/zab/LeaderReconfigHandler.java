@@ -83,9 +83,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /** Gives an unversioned config its first version, which is the first zxid of the new epoch. */
-  void onEpoch(long epoch, List<ZabAction> steps) {
+  void onEpoch(long epoch, List<ZabAction> actions) {
     if (quorumConfig.lastSeen().version() == 0) {
-      propose(quorumConfig.active().at(Zxid.first(epoch)), steps);
+      propose(quorumConfig.active().at(Zxid.first(epoch)), actions);
     }
   }
 
@@ -129,15 +129,15 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * Records the new config if the transaction is a reconfig. Called before the transaction is
    * proposed.
    */
-  void onPlanned(LoggedTxn txn, List<ZabAction> steps) {
+  void onPlanned(LoggedTxn txn, List<ZabAction> actions) {
     if (LearnerReconfigHandler.isReconfig(txn)) {
-      propose(LearnerReconfigHandler.membershipOf(txn), steps);
+      propose(LearnerReconfigHandler.membershipOf(txn), actions);
     }
   }
 
-  private void propose(Membership next, List<ZabAction> steps) {
+  private void propose(Membership next, List<ZabAction> actions) {
     if (quorumConfig.propose(next)) {
-      steps.add(new ZabAction.WriteNextConfig(next));
+      actions.add(new ZabAction.WriteNextConfig(next));
     }
   }
 
@@ -146,26 +146,26 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * voter that has acknowledged the most as its successor and stops committing.
    */
   void onCommitted(
-      LoggedTxn txn, OutstandingProposals proposals, long nowMs, List<ZabAction> steps) {
+      LoggedTxn txn, OutstandingProposals proposals, long nowMs, List<ZabAction> actions) {
     long leader = serverId;
-    boolean remainsLeader = activate(steps);
+    boolean remainsLeader = activate(actions);
     proposals.setQuorumVerifier(quorumConfig.quorumVerifier());
     if (!remainsLeader) {
       Set<Long> others = new TreeSet<>(quorumConfig.active().voters());
       others.remove(serverId);
-      long other = proposals.mostAdvanced(others);
+      long mostAdvanced = proposals.mostAdvanced(others);
       // A sole voter whose address changed designates itself and restarts at the new address.
-      leader = other == NO_SERVER ? serverId : other;
+      leader = mostAdvanced == NO_SERVER ? serverId : mostAdvanced;
       successor = leader;
       resignedMs = nowMs;
     }
     if (!learners.followers().isEmpty()) {
       ZabMessage message = new ZabMessage.CommitAndActivate(txn.zxid(), leader);
-      steps.add(new ZabAction.Send(learners.followers(), message));
+      actions.add(new ZabAction.Send(learners.followers(), message));
     }
     if (!learners.observers().isEmpty()) {
       ZabMessage message = new ZabMessage.InformAndActivate(txn, leader);
-      steps.add(new ZabAction.Send(learners.observers(), message));
+      actions.add(new ZabAction.Send(learners.observers(), message));
     }
   }
 
@@ -180,9 +180,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    *
    * @param timeoutMs how long to wait for the remaining learners
    */
-  void switchLeaderIfDrained(long nowMs, long timeoutMs, List<ZabAction> steps) {
+  void switchLeaderIfDrained(long nowMs, long timeoutMs, List<ZabAction> actions) {
     if (hasResigned() && (learners.count() == 0 || nowMs - resignedMs > timeoutMs)) {
-      steps.add(new ZabAction.SwitchLeader(successor));
+      actions.add(new ZabAction.SwitchLeader(successor));
     }
   }
 
@@ -191,13 +191,13 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    *
    * @return whether this server can remain leader, that is, it is still a voter at the same address
    */
-  boolean activate(List<ZabAction> steps) {
-    ServerLine before = quorumConfig.active().find(serverId);
+  boolean activate(List<ZabAction> actions) {
+    ServerLine previous = quorumConfig.active().find(serverId);
     Membership next = quorumConfig.lastSeen();
     if (quorumConfig.activate(next)) {
-      steps.add(new ZabAction.ActivateConfig(next));
+      actions.add(new ZabAction.ActivateConfig(next));
     }
-    ServerLine now = next.find(serverId);
-    return before != null && now != null && !now.observer() && now.leadsWhere(before);
+    ServerLine after = next.find(serverId);
+    return previous != null && after != null && !after.observer() && after.leadsWhere(previous);
   }
 }

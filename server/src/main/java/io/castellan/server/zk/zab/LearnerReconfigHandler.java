@@ -59,11 +59,11 @@ public final class LearnerReconfigHandler {
    * Persists the proposed config if the transaction is a reconfig. Called before the proposal is
    * logged.
    */
-  void onProposal(LoggedTxn txn, List<ZabAction> steps) {
+  void onProposal(LoggedTxn txn, List<ZabAction> actions) {
     if (quorumConfig.isReconfigEnabled() && isReconfig(txn)) {
-      Membership next = parseOrLeave(() -> membershipOf(txn), steps);
+      Membership next = parseOrLeave(() -> membershipOf(txn), actions);
       if (next != null && quorumConfig.propose(next)) {
-        steps.add(new ZabAction.WriteNextConfig(next));
+        actions.add(new ZabAction.WriteNextConfig(next));
       }
     }
   }
@@ -75,27 +75,27 @@ public final class LearnerReconfigHandler {
    * @param text the config, empty from a 3.4 leader
    * @return false if this server leaves its role
    */
-  boolean onNewLeader(String text, List<ZabAction> steps) {
+  boolean onNewLeader(String text, List<ZabAction> actions) {
     if (!quorumConfig.isReconfigEnabled() || text.isBlank()) {
       return true;
     }
-    leaderConfig = parseOrLeave(() -> Membership.parse(text), steps);
+    leaderConfig = parseOrLeave(() -> Membership.parse(text), actions);
     if (leaderConfig != null && quorumConfig.replaceProposed(leaderConfig)) {
-      steps.add(new ZabAction.WriteNextConfig(leaderConfig));
+      actions.add(new ZabAction.WriteNextConfig(leaderConfig));
     }
     return leaderConfig != null;
   }
 
   private static @Nullable Membership parseOrLeave(
-      Supplier<Membership> text, List<ZabAction> steps) {
+      Supplier<Membership> parser, List<ZabAction> actions) {
     try {
-      Membership parsed = text.get();
+      Membership parsed = parser.get();
       if (parsed.canDecide()) {
         return parsed;
       }
       throw new ConfigException("no quorum is possible with these voters");
     } catch (ConfigException e) {
-      steps.add(new ZabAction.LeaveRole("invalid config from the leader: " + e.getMessage()));
+      actions.add(new ZabAction.LeaveRole("invalid config from the leader: " + e.getMessage()));
       return null;
     }
   }
@@ -107,19 +107,20 @@ public final class LearnerReconfigHandler {
    *     yet
    * @return false if this server leaves its role
    */
-  boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabAction> steps) {
+  boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabAction> actions) {
     Membership next = leaderConfig;
     if (next == null || uncommitted.stream().anyMatch(txn -> txn.zxid() == next.version())) {
       return true;
     }
     Membership before = quorumConfig.active();
-    if (activate(next, steps) && !next.isLike(before)) {
+    if (activate(next, actions) && !next.isLike(before)) {
       ServerLine leaderLine = next.find(leader);
       if (roleChanges(before)
           || leaderLine == null
           || leaderLine.observer()
           || hasLeaderMoved(before, leaderLine)) {
-        steps.add(new ZabAction.LeaveRole("a new config changed the leader or this server's role"));
+        actions.add(
+            new ZabAction.LeaveRole("a new config changed the leader or this server's role"));
         return false;
       }
     }
@@ -129,29 +130,29 @@ public final class LearnerReconfigHandler {
   /**
    * Activates a committed reconfig.
    *
-   * @param next the designated leader
-   * @param applied the actions that apply the transaction
+   * @param designatedLeader the designated leader
+   * @param applyActions the actions that apply the transaction
    * @return all actions to execute, in order
    */
-  List<ZabAction> onCommitted(LoggedTxn txn, long next, List<ZabAction> applied) {
-    List<ZabAction> steps = new ArrayList<>();
+  List<ZabAction> onCommitted(LoggedTxn txn, long designatedLeader, List<ZabAction> applyActions) {
+    List<ZabAction> actions = new ArrayList<>();
     Membership before = quorumConfig.active();
     Membership active =
         quorumConfig.isReconfigEnabled() && isReconfig(txn)
-            ? parseOrLeave(() -> membershipOf(txn), steps)
+            ? parseOrLeave(() -> membershipOf(txn), actions)
             : null;
-    boolean changed = active != null && activate(active, steps);
-    steps.addAll(applied);
-    if (changed && (next != leader || roleChanges(before))) {
-      steps.add(new ZabAction.SwitchLeader(next));
+    boolean changed = active != null && activate(active, actions);
+    actions.addAll(applyActions);
+    if (changed && (designatedLeader != leader || roleChanges(before))) {
+      actions.add(new ZabAction.SwitchLeader(designatedLeader));
     }
-    return steps;
+    return actions;
   }
 
-  private boolean activate(Membership active, List<ZabAction> steps) {
+  private boolean activate(Membership active, List<ZabAction> actions) {
     boolean changed = quorumConfig.activate(active);
     if (changed) {
-      steps.add(new ZabAction.ActivateConfig(active));
+      actions.add(new ZabAction.ActivateConfig(active));
     }
     return changed;
   }

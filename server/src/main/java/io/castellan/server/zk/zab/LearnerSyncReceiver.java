@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class LearnerSyncReceiver {
   private final PeerEpochAndZxidState diskState;
   private final CommittedProposalCache committedLog;
-  private final DataTreeOptions rules;
+  private final DataTreeOptions treeOptions;
   private final LearnerReconfigHandler reconfigHandler;
 
   /** Proposals that are not yet committed, in zxid order. */
@@ -63,11 +63,11 @@ public final class LearnerSyncReceiver {
   public LearnerSyncReceiver(
       PeerEpochAndZxidState diskState,
       CommittedProposalCache committedLog,
-      DataTreeOptions rules,
+      DataTreeOptions treeOptions,
       LearnerReconfigHandler reconfigHandler) {
     this.diskState = diskState;
     this.reconfigHandler = reconfigHandler;
-    this.rules = rules;
+    this.treeOptions = treeOptions;
     this.committedLog = committedLog;
     this.lastZxid = diskState.lastZxid();
   }
@@ -212,7 +212,7 @@ public final class LearnerSyncReceiver {
       return List.of();
     }
     if (message instanceof ZabMessage.Proposal proposal) {
-      if (!isNext(proposal.txn())) {
+      if (!advanceIfNext(proposal.txn())) {
         return outOfOrder(proposal.txn().zxid());
       }
       proposed.add(stripDigestAfterSnap(proposal.txn()));
@@ -268,7 +268,7 @@ public final class LearnerSyncReceiver {
   }
 
   private List<ZabAction> onInform(LoggedTxn txn) {
-    if (!isNext(txn)) {
+    if (!advanceIfNext(txn)) {
       return outOfOrder(txn.zxid());
     }
     onCommitted(stripDigestAfterSnap(txn));
@@ -279,7 +279,7 @@ public final class LearnerSyncReceiver {
    * Advances the last zxid to this transaction, and returns whether it followed without a gap
    * within the epoch (ZOOKEEPER-4925).
    */
-  private boolean isNext(LoggedTxn txn) {
+  private boolean advanceIfNext(LoggedTxn txn) {
     boolean next =
         txn.zxid() > lastZxid
             && (Zxid.epoch(txn.zxid()) != Zxid.epoch(lastZxid) || txn.zxid() == lastZxid + 1);
@@ -305,32 +305,32 @@ public final class LearnerSyncReceiver {
               + ")");
     }
     stage = Stage.NEW_LEADER_ACKED;
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     if (syncStart instanceof ZabMessage.Trunc truncate) {
-      steps.add(new ZabAction.TruncateTo(truncate.zxid()));
+      actions.add(new ZabAction.TruncateTo(truncate.zxid()));
       committedLog.clear();
     } else if (syncStart instanceof ZabMessage.Snap snap) {
-      steps.add(new ZabAction.InstallSnapshot(snap.image()));
+      actions.add(new ZabAction.InstallSnapshot(snap.image()));
       committedLog.clear();
     }
     if (syncStart instanceof ZabMessage.Diff && diskState.needsFullSync()) {
-      steps.add(new ZabAction.InstallSnapshot(historyAsSnapshot()));
+      actions.add(new ZabAction.InstallSnapshot(historyAsSnapshot()));
       committedLog.clear();
       history.clear();
     }
     syncStart = null;
-    history.forEach(txn -> log(txn, steps));
-    steps.add(new ZabAction.Fsync());
-    history.forEach(txn -> steps.add(apply(txn)));
+    history.forEach(txn -> log(txn, actions));
+    actions.add(new ZabAction.Fsync());
+    history.forEach(txn -> actions.add(apply(txn)));
     history.clear();
-    if (!reconfigHandler.onNewLeader(newLeader.config(), steps)) {
-      return steps;
+    if (!reconfigHandler.onNewLeader(newLeader.config(), actions)) {
+      return actions;
     }
     if (txnLogEnabled) {
-      steps.add(new ZabAction.WriteCurrentEpoch(epoch));
+      actions.add(new ZabAction.WriteCurrentEpoch(epoch));
     }
-    steps.add(ackNewLeader());
-    return steps;
+    actions.add(ackNewLeader());
+    return actions;
   }
 
   /**
@@ -338,7 +338,7 @@ public final class LearnerSyncReceiver {
    * installed atomically.
    */
   private ZkSnapshotState historyAsSnapshot() {
-    ZnodeTree tree = new ZnodeTree(rules);
+    ZnodeTree tree = new ZnodeTree(treeOptions);
     history.forEach(tree::apply);
     return new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
   }
@@ -349,31 +349,31 @@ public final class LearnerSyncReceiver {
    */
   private List<ZabAction> onUpToDate() {
     stage = Stage.UP_TO_DATE;
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     for (Collection<LoggedTxn> txns : List.of(committedAfterNewLeader, proposed)) {
       for (LoggedTxn txn : txns) {
-        reconfigHandler.onProposal(txn, steps);
-        log(txn, steps);
+        reconfigHandler.onProposal(txn, actions);
+        log(txn, actions);
       }
     }
     committedAfterNewLeader.forEach(txn -> loggedAfterNewLeader.add(txn.zxid()));
     proposed.forEach(txn -> loggedAfterNewLeader.add(txn.zxid()));
-    committedAfterNewLeader.forEach(txn -> steps.add(apply(txn)));
+    committedAfterNewLeader.forEach(txn -> actions.add(apply(txn)));
     committedAfterNewLeader.clear();
-    if (!reconfigHandler.onEstablished(proposed, steps)) {
-      return steps;
+    if (!reconfigHandler.onEstablished(proposed, actions)) {
+      return actions;
     }
-    steps.add(ackNewLeader()); // every Apache ZooKeeper release sends this second ACK
-    steps.add(new ZabAction.StartServing(epoch, ZabAction.StartServing.KEEP_ZXID));
+    actions.add(ackNewLeader()); // every Apache ZooKeeper release sends this second ACK
+    actions.add(new ZabAction.StartServing(epoch, ZabAction.StartServing.KEEP_ZXID));
     if (reconfig != null) {
-      steps.addAll(reconfigHandler.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));
+      actions.addAll(reconfigHandler.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));
     }
-    return steps;
+    return actions;
   }
 
-  private void log(LoggedTxn txn, List<ZabAction> steps) {
+  private void log(LoggedTxn txn, List<ZabAction> actions) {
     if (txnLogEnabled) {
-      steps.add(new ZabAction.Log(txn));
+      actions.add(new ZabAction.Log(txn));
     }
   }
 

@@ -54,11 +54,11 @@ final class LearnerSyncSender {
    * Starts syncing a learner that has sent ACKEPOCH. The leader's own history must already be
    * fsynced.
    */
-  void begin(ConnectedLearner learner, long epoch, List<ZabAction> steps) {
+  void begin(ConnectedLearner learner, long epoch, List<ZabAction> actions) {
     if (!forceSnapshotSync && LearnerSyncPlan.mayBeOnDisk(learner.lastZxid, committedLog)) {
-      steps.add(new ZabAction.SearchTxnLog(learner.connection, learner.lastZxid));
+      actions.add(new ZabAction.SearchTxnLog(learner.connection, learner.lastZxid));
     } else {
-      sendHistory(learner, planFromMemory(learner), epoch, steps);
+      sendHistory(learner, planFromMemory(learner), epoch, actions);
     }
   }
 
@@ -67,12 +67,12 @@ final class LearnerSyncSender {
    *
    * @param found whether all later transactions can be read from the log
    */
-  void onLogSearched(ConnectedLearner learner, boolean found, long epoch, List<ZabAction> steps) {
+  void onLogSearched(ConnectedLearner learner, boolean found, long epoch, List<ZabAction> actions) {
     sendHistory(
         learner,
         found ? LearnerSyncPlan.fromDisk(committedLog) : planFromMemory(learner),
         epoch,
-        steps);
+        actions);
   }
 
   private LearnerSyncPlan planFromMemory(ConnectedLearner learner) {
@@ -86,11 +86,11 @@ final class LearnerSyncSender {
   }
 
   private void sendHistory(
-      ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabAction> steps) {
+      ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabAction> actions) {
     List<Long> to = List.of(learner.connection);
     if (learner.observer && learners.isAtObserverSyncLimit(plan.kind())) {
       learners.remove(learner.connection);
-      steps.add(
+      actions.add(
           new ZabAction.DropLearner(
               learner.connection,
               "too many concurrent observer syncs (leader.maxConcurrentSnapSyncs,"
@@ -99,7 +99,7 @@ final class LearnerSyncSender {
     }
     if (plan.kind() == LearnerSyncPlan.Kind.SNAP && !committedLog.hasAllAfter(plan.zxid())) {
       learners.remove(learner.connection);
-      steps.add(
+      actions.add(
           new ZabAction.DropLearner(
               learner.connection,
               learner
@@ -108,7 +108,7 @@ final class LearnerSyncSender {
                   + " and later commits are waiting for the disk"));
       return;
     }
-    steps.add(
+    actions.add(
         new ZabAction.Send(
             to,
             switch (plan.kind()) {
@@ -119,22 +119,22 @@ final class LearnerSyncSender {
                       new ZkSnapshotState(plan.zxid(), Map.copyOf(tree.sessions()), tree.image()));
             }));
     if (plan.startsFromTxnLog()) {
-      steps.add(
+      actions.add(
           new ZabAction.SendFromTxnLog(
               learner.connection, learner.lastZxid, committedLog.firstZxid()));
     }
     for (LoggedTxn txn : plan.txns()) {
-      steps.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn)));
-      steps.add(new ZabAction.Send(to, new ZabMessage.Commit(txn.zxid())));
+      actions.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn)));
+      actions.add(new ZabAction.Send(to, new ZabMessage.Commit(txn.zxid())));
     }
-    steps.add(new ZabAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
+    actions.add(new ZabAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
     // From here on the learner receives all new traffic, which continues from what was just sent.
     // Observers receive only committed transactions. Outstanding proposals are sent after NEWLEADER
     // because a 3.6 follower discards uncommitted proposals on NEWLEADER and then fails on their
     // COMMIT (ZOOKEEPER-4394).
     if (!learner.observer) {
       for (PreparedZkTxn txn : proposals.all()) {
-        steps.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn.txn())));
+        actions.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn.txn())));
       }
     }
     learner.stage = ConnectedLearner.Stage.SYNCING;

@@ -9,12 +9,12 @@ import java.util.List;
  */
 final class LearnerToLeaderLink {
   private final QuorumTimeouts timeouts;
-  private final TouchedSessionSource clients;
+  private final TouchedSessionSource touchedSessions;
   private long lastHeardMs;
 
-  LearnerToLeaderLink(QuorumTimeouts timeouts, TouchedSessionSource clients, long nowMs) {
+  LearnerToLeaderLink(QuorumTimeouts timeouts, TouchedSessionSource touchedSessions, long nowMs) {
     this.timeouts = timeouts;
-    this.clients = clients;
+    this.touchedSessions = touchedSessions;
     this.lastHeardMs = nowMs;
   }
 
@@ -22,8 +22,8 @@ final class LearnerToLeaderLink {
     lastHeardMs = nowMs;
   }
 
-  List<ZabAction> onTick(boolean hasHistory, long nowMs) {
-    long limitMs = hasHistory ? timeouts.syncMs() : timeouts.initMs();
+  List<ZabAction> onTick(boolean synced, long nowMs) {
+    long limitMs = synced ? timeouts.syncMs() : timeouts.initMs();
     return nowMs - lastHeardMs > limitMs
         ? List.of(
             new ZabAction.LeaveRole(
@@ -46,7 +46,8 @@ final class LearnerToLeaderLink {
   /** Handles the leader's messages that carry no transaction. */
   List<ZabAction> onMessage(ZabMessage message) {
     if (message instanceof ZabMessage.Ping ping) {
-      return toLeader(new ZabMessage.PingResponse(ping.zxid(), clients.takeTouchedSessions()));
+      return toLeader(
+          new ZabMessage.PingResponse(ping.zxid(), touchedSessions.takeTouchedSessions()));
     } else if (message instanceof ZabMessage.SyncResponse) {
       return List.of(new ZabAction.SyncDone());
     } else if (message instanceof ZabMessage.RevalidateResponse response) {

@@ -49,10 +49,10 @@ final class ObserverMaster {
 
   /** Handles a message from an observer. */
   List<ZabAction> onMessage(long connection, ZabMessage message, long epoch, long nowMs) {
-    List<ZabAction> steps = new ArrayList<>(2);
+    List<ZabAction> actions = new ArrayList<>(2);
     if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
-      onObserverInfo(connection, learnerInfo, epoch, nowMs, steps);
-      return steps;
+      onObserverInfo(connection, learnerInfo, epoch, nowMs, actions);
+      return actions;
     }
     ConnectedLearner observer = observers.find(connection);
     if (observer == null) {
@@ -60,28 +60,28 @@ final class ObserverMaster {
     }
     observer.lastHeardMs = nowMs;
     if (message instanceof ZabMessage.Request) {
-      steps.add(LearnerSyncReceiver.toLeader(message));
+      actions.add(LearnerSyncReceiver.toLeader(message));
     } else if (message instanceof ZabMessage.PingResponse pingResponse) {
       touchedSessions.putAll(pingResponse.sessions());
     } else if (message instanceof ZabMessage.SyncRequest) {
       syncs.add(connection);
-      steps.add(LearnerSyncReceiver.toLeader(message));
+      actions.add(LearnerSyncReceiver.toLeader(message));
     } else if (message instanceof ZabMessage.Revalidate) {
       revalidations.add(connection);
-      steps.add(LearnerSyncReceiver.toLeader(message));
+      actions.add(LearnerSyncReceiver.toLeader(message));
     } else if (message instanceof ZabMessage.AckEpoch ackEpoch
         && observer.stage == ConnectedLearner.Stage.CONNECTED) {
       observer.stage = ConnectedLearner.Stage.EPOCH_ACKED;
       observer.lastZxid = ackEpoch.lastZxid();
-      syncSender.begin(observer, epoch, steps);
+      syncSender.begin(observer, epoch, actions);
     } else if (message instanceof ZabMessage.Ack) {
-      onAck(observer, steps);
+      onAck(observer, actions);
     } else {
       return drop(
           connection,
           "unexpected message from the observer: " + message.getClass().getSimpleName());
     }
-    return steps;
+    return actions;
   }
 
   private void onObserverInfo(
@@ -89,9 +89,9 @@ final class ObserverMaster {
       ZabMessage.LearnerInfo learnerInfo,
       long epoch,
       long nowMs,
-      List<ZabAction> steps) {
+      List<ZabAction> actions) {
     if (!learnerInfo.observer() || observers.find(connection) != null) {
-      steps.addAll(
+      actions.addAll(
           drop(
               connection,
               "this server is a follower and accepts only observers, each with a single"
@@ -100,27 +100,27 @@ final class ObserverMaster {
     }
     ConnectedLearner previous = observers.findServer(learnerInfo.serverId());
     if (previous != null) {
-      steps.addAll(drop(previous.connection, previous + " reconnected"));
+      actions.addAll(drop(previous.connection, previous + " reconnected"));
     }
     observers.add(new ConnectedLearner(connection, learnerInfo.serverId(), true, nowMs));
-    send(connection, new ZabMessage.LeaderInfo(epoch), steps);
+    send(connection, new ZabMessage.LeaderInfo(epoch), actions);
   }
 
-  private static void onAck(ConnectedLearner observer, List<ZabAction> steps) {
+  private static void onAck(ConnectedLearner observer, List<ZabAction> actions) {
     if (observer.stage == ConnectedLearner.Stage.SYNCING) {
       observer.stage = ConnectedLearner.Stage.SYNCED;
-      send(observer.connection, new ZabMessage.UpToDate(), steps);
+      send(observer.connection, new ZabMessage.UpToDate(), actions);
     }
   }
 
   /** Handles the result of searching the transaction log for an observer's last zxid. */
   List<ZabAction> onLogSearched(long connection, boolean found, long epoch) {
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     ConnectedLearner observer = observers.find(connection);
     if (observer != null) {
-      syncSender.onLogSearched(observer, found, epoch, steps);
+      syncSender.onLogSearched(observer, found, epoch, actions);
     }
-    return steps;
+    return actions;
   }
 
   /**
@@ -128,9 +128,9 @@ final class ObserverMaster {
    *
    * @param inform the INFORM or INFORMANDACTIVATE message
    */
-  void onCommitted(ZabMessage inform, List<ZabAction> steps) {
+  void onCommitted(ZabMessage inform, List<ZabAction> actions) {
     if (!observers.observers().isEmpty()) {
-      steps.add(new ZabAction.Send(observers.observers(), inform));
+      actions.add(new ZabAction.Send(observers.observers(), inform));
     }
   }
 
@@ -149,7 +149,7 @@ final class ObserverMaster {
    *
    * @return false if the message is for this server
    */
-  boolean forwardResponse(ZabMessage response, List<ZabAction> steps) {
+  boolean forwardResponse(ZabMessage response, List<ZabAction> actions) {
     Deque<Long> waiting =
         response instanceof ZabMessage.SyncResponse
             ? syncs
@@ -161,7 +161,7 @@ final class ObserverMaster {
       return false;
     }
     if (observers.find(connection) != null) {
-      send(connection, response, steps);
+      send(connection, response, actions);
     }
     return true;
   }
@@ -186,15 +186,15 @@ final class ObserverMaster {
   }
 
   /** Pings observers and drops those that have timed out. Called twice per tick. */
-  void onTick(long lastZxid, long nowMs, List<ZabAction> steps) {
+  void onTick(long lastZxid, long nowMs, List<ZabAction> actions) {
     for (ConnectedLearner observer : observers.all()) {
       boolean synced = observer.stage == ConnectedLearner.Stage.SYNCED;
       long timeoutMs = synced ? timeouts.syncMs() : timeouts.initMs() + timeouts.syncMs();
       if (nowMs - observer.lastHeardMs > timeoutMs) {
-        steps.addAll(
+        actions.addAll(
             drop(observer.connection, observer + " sent no packet for " + timeoutMs + " ms"));
       } else if (observer.stage.compareTo(ConnectedLearner.Stage.SYNCING) >= 0) {
-        send(observer.connection, new ZabMessage.Ping(lastZxid), steps);
+        send(observer.connection, new ZabMessage.Ping(lastZxid), actions);
       }
     }
   }
@@ -204,7 +204,7 @@ final class ObserverMaster {
     return List.of(new ZabAction.DropLearner(connection, reason));
   }
 
-  private static void send(long connection, ZabMessage message, List<ZabAction> steps) {
-    steps.add(new ZabAction.Send(List.of(connection), message));
+  private static void send(long connection, ZabMessage message, List<ZabAction> actions) {
+    actions.add(new ZabAction.Send(List.of(connection), message));
   }
 }

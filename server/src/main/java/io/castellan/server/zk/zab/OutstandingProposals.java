@@ -17,10 +17,11 @@ import java.util.Set;
  * per server describes everything that it has fsynced.
  */
 final class OutstandingProposals {
-  private final Deque<Pending> pending = new ArrayDeque<>();
+  private final Deque<PendingProposal> pending = new ArrayDeque<>();
   private final Map<Long, Long> ackedUpTo = new HashMap<>();
 
-  private record Pending(PreparedZkTxn txn, JointQuorumVerifier quorumVerifier, long proposedMs) {}
+  private record PendingProposal(
+      PreparedZkTxn txn, JointQuorumVerifier quorumVerifier, long proposedMs) {}
 
   /**
    * Adds a proposal.
@@ -28,7 +29,7 @@ final class OutstandingProposals {
    * @param quorumVerifier the quorum that must acknowledge it
    */
   void add(PreparedZkTxn txn, JointQuorumVerifier quorumVerifier, long nowMs) {
-    pending.add(new Pending(txn, quorumVerifier, nowMs));
+    pending.add(new PendingProposal(txn, quorumVerifier, nowMs));
   }
 
   /**
@@ -37,10 +38,11 @@ final class OutstandingProposals {
    * precedes these proposals, and so also needs a quorum of the new config.
    */
   void setQuorumVerifier(JointQuorumVerifier quorumVerifier) {
-    List<Pending> all = List.copyOf(pending);
+    List<PendingProposal> all = List.copyOf(pending);
     pending.clear();
     all.forEach(
-        proposal -> pending.add(new Pending(proposal.txn, quorumVerifier, proposal.proposedMs)));
+        proposal ->
+            pending.add(new PendingProposal(proposal.txn, quorumVerifier, proposal.proposedMs)));
   }
 
   int count() {
@@ -49,7 +51,7 @@ final class OutstandingProposals {
 
   /** Returns all outstanding proposals in zxid order. */
   List<PreparedZkTxn> all() {
-    return pending.stream().map(Pending::txn).toList();
+    return pending.stream().map(PendingProposal::txn).toList();
   }
 
   /** Removes and returns all outstanding proposals. */
@@ -84,7 +86,7 @@ final class OutstandingProposals {
     JointQuorumVerifier lastVerifier = null;
     long ackedZxid = -1;
     while (!pending.isEmpty()) {
-      Pending first = pending.element();
+      PendingProposal first = pending.element();
       if (first.quorumVerifier != lastVerifier) {
         lastVerifier = first.quorumVerifier;
         ackedZxid = ackedByQuorum(lastVerifier);
@@ -106,7 +108,7 @@ final class OutstandingProposals {
    */
   long waitingSinceMs(long serverId, long defaultMs) {
     long acked = ackedUpTo.getOrDefault(serverId, -1L);
-    for (Pending next : pending) {
+    for (PendingProposal next : pending) {
       if (next.txn().zxid() > acked) {
         return next.proposedMs();
       }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class QuorumLivenessCheck {
   private final long serverId;
   private final QuorumTimeouts timeouts;
-  private final LeaderReconfigHandler quorumConfig;
+  private final LeaderReconfigHandler reconfigHandler;
   private final ConnectedLearnerRegistry learners;
   private final OutstandingProposals proposals;
   private boolean checkThisHeartbeat;
@@ -19,12 +19,12 @@ final class QuorumLivenessCheck {
   QuorumLivenessCheck(
       long serverId,
       QuorumTimeouts timeouts,
-      LeaderReconfigHandler quorumConfig,
+      LeaderReconfigHandler reconfigHandler,
       ConnectedLearnerRegistry learners,
       OutstandingProposals proposals) {
     this.serverId = serverId;
     this.timeouts = timeouts;
-    this.quorumConfig = quorumConfig;
+    this.reconfigHandler = reconfigHandler;
     this.learners = learners;
     this.proposals = proposals;
   }
@@ -46,13 +46,13 @@ final class QuorumLivenessCheck {
   }
 
   /** Called on every heartbeat. Checks the quorum on every second call, which is once per tick. */
-  void check(long nowMs, List<ZabAction> steps) {
+  void check(long nowMs, List<ZabAction> actions) {
     checkThisHeartbeat = !checkThisHeartbeat;
     if (checkThisHeartbeat) {
       Set<Long> alive = learners.syncedIds(nowMs - timeouts.syncMs());
       alive.add(serverId);
-      if (!quorumConfig.quorumVerifier().isQuorum(alive)) {
-        steps.add(
+      if (!reconfigHandler.quorumVerifier().isQuorum(alive)) {
+        actions.add(
             new ZabAction.LeaveRole(
                 "lost the quorum, servers heard from within syncLimit: " + alive));
       }

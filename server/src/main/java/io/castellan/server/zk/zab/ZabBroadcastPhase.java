@@ -23,15 +23,15 @@ final class ZabBroadcastPhase {
   private final CommittedProposalCache committedLog;
   private final LeaderSessionTracker sessions;
   private final ZkSessionOwnerTracker owners;
-  private final ZkTxnPreparer planner;
-  private final LeaderReconfigHandler quorumConfig;
+  private final ZkTxnPreparer preparer;
+  private final LeaderReconfigHandler reconfigHandler;
   private final OutstandingProposals proposals = new OutstandingProposals();
   private final ConnectedLearnerRegistry learners;
 
   /** Connections with a pending sync request, keyed by the zxid whose commit completes it. */
   private final Map<Long, List<Long>> syncsByZxid = new HashMap<>();
 
-  private OutstandingZnodeChanges pending;
+  private OutstandingZnodeChanges pendingChanges;
   private long lastZxid;
 
   /**
@@ -43,18 +43,18 @@ final class ZabBroadcastPhase {
       ZnodeTree tree,
       CommittedProposalCache committedLog,
       LeaderSessionTracker sessions,
-      Function<ZkSessionValidator, ZkTxnPreparer> planners,
-      LeaderReconfigHandler quorumConfig,
+      Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory,
+      LeaderReconfigHandler reconfigHandler,
       ConnectedLearnerRegistry learners) {
     this.tree = tree;
     this.committedLog = committedLog;
     this.sessions = sessions;
     this.owners = new ZkSessionOwnerTracker(sessions);
-    this.planner = planners.apply(owners);
-    planner.setReconfigValidator(quorumConfig);
-    this.quorumConfig = quorumConfig;
+    this.preparer = preparerFactory.apply(owners);
+    preparer.setReconfigValidator(reconfigHandler);
+    this.reconfigHandler = reconfigHandler;
     this.learners = learners;
-    this.pending = new OutstandingZnodeChanges(tree);
+    this.pendingChanges = new OutstandingZnodeChanges(tree);
     this.lastZxid = tree.lastZxid();
   }
 
@@ -63,14 +63,14 @@ final class ZabBroadcastPhase {
    * already be applied to the tree.
    */
   void begin(long firstZxid) {
-    quorumConfig.publishConfig(tree);
-    pending = new OutstandingZnodeChanges(tree);
+    reconfigHandler.publishConfig(tree);
+    pendingChanges = new OutstandingZnodeChanges(tree);
     lastZxid = firstZxid;
   }
 
   /** Resets the pending changes after the tree was replaced. No proposal may be outstanding. */
   void onTreeReplaced() {
-    pending = new OutstandingZnodeChanges(tree);
+    pendingChanges = new OutstandingZnodeChanges(tree);
   }
 
   /** Discards the ACKs of a learner that has disconnected. */
@@ -99,92 +99,92 @@ final class ZabBroadcastPhase {
       ZkWriteRequest request,
       long wallClockMs,
       long nowMs,
-      List<ZabAction> steps) {
+      List<ZabAction> actions) {
     if (Zxid.counter(lastZxid) == Zxid.MAX_COUNTER) {
-      steps.add(new ZabAction.LeaveRole("the zxid counter is exhausted, forcing a new epoch"));
+      actions.add(new ZabAction.LeaveRole("the zxid counter is exhausted, forcing a new epoch"));
       return;
     }
     if (request.op() == OpCode.CREATE_SESSION) {
       owners.setOwner(request.sessionId(), connection);
     }
     owners.setRequestConnection(connection);
-    PreparedZkTxn txn = planner.plan(request, pending, ++lastZxid, wallClockMs);
+    PreparedZkTxn txn = preparer.prepare(request, pendingChanges, ++lastZxid, wallClockMs);
     if (request.op() == OpCode.CLOSE_SESSION) {
       sessions.setClosing(request.sessionId());
     }
-    quorumConfig.onPlanned(txn.txn(), steps);
-    proposals.add(txn, quorumConfig.quorumVerifier(), nowMs);
-    steps.add(new ZabAction.LogPlanned(txn));
+    reconfigHandler.onPlanned(txn.txn(), actions);
+    proposals.add(txn, reconfigHandler.quorumVerifier(), nowMs);
+    actions.add(new ZabAction.LogPlanned(txn));
     if (!learners.followers().isEmpty()) {
-      steps.add(new ZabAction.Send(learners.followers(), new ZabMessage.Proposal(txn.txn())));
+      actions.add(new ZabAction.Send(learners.followers(), new ZabMessage.Proposal(txn.txn())));
     }
   }
 
   /** Handles a voter's ACK of all proposals up to {@code zxid}. */
-  void onAck(long serverId, long zxid, long nowMs, List<ZabAction> steps) {
-    if (quorumConfig.hasResigned()) {
+  void onAck(long serverId, long zxid, long nowMs, List<ZabAction> actions) {
+    if (reconfigHandler.hasResigned()) {
       return; // the next leader commits the remaining proposals
     }
     List<PreparedZkTxn> committed = proposals.onAck(serverId, zxid);
     while (!committed.isEmpty()) {
-      commit(committed, nowMs, steps);
+      commit(committed, nowMs, actions);
       PreparedZkTxn last = committed.get(committed.size() - 1);
       committed =
-          LearnerReconfigHandler.isReconfig(last.txn()) && !quorumConfig.hasResigned()
+          LearnerReconfigHandler.isReconfig(last.txn()) && !reconfigHandler.hasResigned()
               // the new quorum may already have acknowledged more
               ? proposals.takeCommitted()
               : List.of();
     }
   }
 
-  private void commit(List<PreparedZkTxn> committed, long nowMs, List<ZabAction> steps) {
+  private void commit(List<PreparedZkTxn> committed, long nowMs, List<ZabAction> actions) {
     List<PreparedZkTxn> applied = new ArrayList<>(committed.size());
     for (PreparedZkTxn txn : committed) {
       if (LearnerReconfigHandler.isReconfig(txn.txn()) && !applied.isEmpty()) {
         // Followers receive these commits now and their clients proceed, so the leader must apply
         // them without waiting for the new config to be written.
-        steps.add(new ZabAction.Commit(applied));
+        actions.add(new ZabAction.Commit(applied));
         applied = new ArrayList<>();
       }
       applied.add(txn);
-      sendCommit(txn, nowMs, steps);
+      sendCommit(txn, nowMs, actions);
       List<Long> waiting = syncsByZxid.remove(txn.zxid());
       if (waiting != null) {
         // A local client's sync lies between two writes, and its responses must stay in order.
-        steps.add(new ZabAction.Commit(applied));
+        actions.add(new ZabAction.Commit(applied));
         applied = new ArrayList<>();
-        waiting.forEach(connection -> completeSync(connection, steps));
+        waiting.forEach(connection -> completeSync(connection, actions));
       }
     }
     if (!applied.isEmpty()) {
-      steps.add(new ZabAction.Commit(applied));
+      actions.add(new ZabAction.Commit(applied));
     }
   }
 
-  private void sendCommit(PreparedZkTxn txn, long nowMs, List<ZabAction> steps) {
-    pending.onCommitted(txn);
+  private void sendCommit(PreparedZkTxn txn, long nowMs, List<ZabAction> actions) {
+    pendingChanges.onCommitted(txn);
     committedLog.add(txn.txn());
     if (txn.txn().txn() instanceof CloseSessionTxn) {
       owners.remove(txn.txn().header().sessionId());
     }
     if (LearnerReconfigHandler.isReconfig(txn.txn())) {
-      quorumConfig.onCommitted(txn.txn(), proposals, nowMs, steps);
+      reconfigHandler.onCommitted(txn.txn(), proposals, nowMs, actions);
       return;
     }
     if (!learners.followers().isEmpty()) {
-      steps.add(new ZabAction.Send(learners.followers(), new ZabMessage.Commit(txn.zxid())));
+      actions.add(new ZabAction.Send(learners.followers(), new ZabMessage.Commit(txn.zxid())));
     }
     if (!learners.observers().isEmpty()) {
-      steps.add(new ZabAction.Send(learners.observers(), new ZabMessage.Inform(txn.txn())));
+      actions.add(new ZabAction.Send(learners.observers(), new ZabMessage.Inform(txn.txn())));
     }
   }
 
   /**
    * Handles a client's sync request, which completes once all outstanding proposals are committed.
    */
-  void sync(long connection, List<ZabAction> steps) {
+  void sync(long connection, List<ZabAction> actions) {
     if (proposals.count() == 0) {
-      completeSync(connection, steps);
+      completeSync(connection, actions);
     } else {
       syncsByZxid.computeIfAbsent(lastZxid, zxid -> new ArrayList<>()).add(connection);
     }
@@ -198,11 +198,11 @@ final class ZabBroadcastPhase {
     return count;
   }
 
-  private void completeSync(long connection, List<ZabAction> steps) {
+  private void completeSync(long connection, List<ZabAction> actions) {
     if (connection == ZkSessionOwnerTracker.LOCAL) {
-      steps.add(new ZabAction.SyncDone());
+      actions.add(new ZabAction.SyncDone());
     } else if (learners.find(connection) != null) {
-      steps.add(new ZabAction.Send(List.of(connection), new ZabMessage.SyncResponse()));
+      actions.add(new ZabAction.Send(List.of(connection), new ZabMessage.SyncResponse()));
     }
   }
 

@@ -38,14 +38,17 @@ public final class ZabFollowerRole implements ZabRole {
    * Creates the role.
    *
    * @param sync a sync that has not begun
-   * @param clients supplies the local sessions to report in ping responses
+   * @param sessionSource supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
   public ZabFollowerRole(
-      LearnerSyncReceiver sync, QuorumTimeouts timeouts, TouchedSessionSource clients, long nowMs) {
+      LearnerSyncReceiver sync,
+      QuorumTimeouts timeouts,
+      TouchedSessionSource sessionSource,
+      long nowMs) {
     this.sync = sync;
     this.reconfigHandler = sync.reconfigHandler();
-    this.link = new LearnerToLeaderLink(timeouts, () -> touchedSessions(clients), nowMs);
+    this.link = new LearnerToLeaderLink(timeouts, () -> touchedSessions(sessionSource), nowMs);
     this.timeouts = timeouts;
     this.committedLog = sync.committedLog();
   }
@@ -61,13 +64,13 @@ public final class ZabFollowerRole implements ZabRole {
     return observerMaster == null ? null : observerMaster.observers();
   }
 
-  private Map<Long, Integer> touchedSessions(TouchedSessionSource clients) {
-    Map<Long, Integer> own = clients.takeTouchedSessions();
+  private Map<Long, Integer> touchedSessions(TouchedSessionSource sessionSource) {
+    Map<Long, Integer> localSessions = sessionSource.takeTouchedSessions();
     if (observerMaster == null) {
-      return own;
+      return localSessions;
     }
     Map<Long, Integer> all = observerMaster.takeTouchedSessions();
-    all.putAll(own);
+    all.putAll(localSessions);
     return all;
   }
 
@@ -90,13 +93,13 @@ public final class ZabFollowerRole implements ZabRole {
       return link.onMessage(message);
     }
     if (!sync.isUpToDate()) {
-      List<ZabAction> steps = sync.onMessage(message);
+      List<ZabAction> actions = sync.onMessage(message);
       if (sync.isUpToDate()) {
         pending.addAll(sync.proposed());
         lastZxid = sync.lastZxid();
         unacknowledged.addAll(sync.loggedAfterNewLeader());
       }
-      return steps;
+      return actions;
     }
     if (message instanceof ZabMessage.Proposal proposal) {
       return onProposal(proposal.txn());
@@ -126,11 +129,11 @@ public final class ZabFollowerRole implements ZabRole {
     if (!LearnerReconfigHandler.isReconfig(txn)) {
       return List.of(new ZabAction.Log(txn));
     }
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     // the config is persisted before the proposal is logged and acknowledged
-    reconfigHandler.onProposal(txn, steps);
-    steps.add(new ZabAction.Log(txn));
-    return steps;
+    reconfigHandler.onProposal(txn, actions);
+    actions.add(new ZabAction.Log(txn));
+    return actions;
   }
 
   private List<ZabAction> onCommit(long zxid) {
@@ -158,12 +161,12 @@ public final class ZabFollowerRole implements ZabRole {
     if (observerMaster == null) {
       return applied;
     }
-    List<ZabAction> steps = new ArrayList<>();
-    observerMaster.onCommitted(committed, steps);
+    List<ZabAction> actions = new ArrayList<>();
+    observerMaster.onCommitted(committed, actions);
     // apply after informing the observers, because a reconfig may switch this server to another
     // leader
-    steps.addAll(applied);
-    return steps;
+    actions.addAll(applied);
+    return actions;
   }
 
   private static List<ZabAction> leave(String reason, long zxid) {
@@ -175,11 +178,11 @@ public final class ZabFollowerRole implements ZabRole {
   /** Sends one ACK per proposal, even if a single fsync covered many. */
   @Override
   public List<ZabAction> onFsynced(long zxid) {
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     while (!unacknowledged.isEmpty() && unacknowledged.element() <= zxid) {
-      steps.add(LearnerSyncReceiver.toLeader(new ZabMessage.Ack(unacknowledged.remove())));
+      actions.add(LearnerSyncReceiver.toLeader(new ZabMessage.Ack(unacknowledged.remove())));
     }
-    return steps;
+    return actions;
   }
 
   @Override
@@ -232,23 +235,23 @@ public final class ZabFollowerRole implements ZabRole {
 
   @Override
   public List<ZabAction> onTick(long nowMs) {
-    List<ZabAction> steps = new ArrayList<>(link.onTick(sync.isSynced(), nowMs));
+    List<ZabAction> actions = new ArrayList<>(link.onTick(sync.isSynced(), nowMs));
     if (observerMaster != null) {
-      observerMaster.onTick(lastZxid, nowMs, steps);
+      observerMaster.onTick(lastZxid, nowMs, actions);
     }
-    return steps;
+    return actions;
   }
 
   /** Applies the logged but uncommitted proposals, because the leader may have committed them. */
   @Override
   public List<ZabAction> onRoleEnded() {
-    List<ZabAction> steps = new ArrayList<>(pending.size());
+    List<ZabAction> actions = new ArrayList<>(pending.size());
     for (LoggedTxn txn : pending) {
       committedLog.add(txn);
-      steps.add(new ZabAction.Apply(txn));
+      actions.add(new ZabAction.Apply(txn));
     }
     pending.clear();
-    return steps;
+    return actions;
   }
 
   @Override

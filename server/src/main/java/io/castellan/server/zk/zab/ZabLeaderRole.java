@@ -33,7 +33,7 @@ public final class ZabLeaderRole implements ZabRole {
    * Creates the role.
    *
    * @param tree the data tree, with the whole transaction log applied
-   * @param planners creates the transaction preparer, given this role's session validator
+   * @param preparerFactory creates the transaction preparer, given this role's session validator
    */
   public ZabLeaderRole(
       PeerEpochAndZxidState diskState,
@@ -42,7 +42,7 @@ public final class ZabLeaderRole implements ZabRole {
       ZnodeTree tree,
       CommittedProposalCache committedLog,
       LeaderSessionTracker sessions,
-      Function<ZkSessionValidator, ZkTxnPreparer> planners) {
+      Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory) {
     this.serverId = diskState.serverId();
     this.config = config;
     this.tree = tree;
@@ -50,7 +50,8 @@ public final class ZabLeaderRole implements ZabRole {
     this.learners = new ConnectedLearnerRegistry(config.syncLimits());
     this.quorumConfig = new LeaderReconfigHandler(quorumConfig, serverId, config, learners);
     this.broadcast =
-        new ZabBroadcastPhase(tree, committedLog, sessions, planners, this.quorumConfig, learners);
+        new ZabBroadcastPhase(
+            tree, committedLog, sessions, preparerFactory, this.quorumConfig, learners);
     OutstandingProposals proposals = broadcast.proposals();
     LearnerSyncSender syncSender =
         new LearnerSyncSender(
@@ -75,12 +76,12 @@ public final class ZabLeaderRole implements ZabRole {
    */
   public List<ZabAction> begin(long nowMs, long wallClockMs) {
     this.nowMs = nowMs;
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     tree.deleteOrphanedEphemerals();
     quorumConfig.setWallClock(wallClockMs);
     quorumConfig.publishConfig(tree);
-    activation.begin(nowMs, steps);
-    return steps;
+    activation.begin(nowMs, actions);
+    return actions;
   }
 
   /**
@@ -141,56 +142,56 @@ public final class ZabLeaderRole implements ZabRole {
       long connection, ZabMessage message, long nowMs, long wallClockMs) {
     this.nowMs = nowMs;
     quorumConfig.setWallClock(wallClockMs);
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
-      activation.onLearnerInfo(connection, learnerInfo, nowMs, steps);
-      return steps;
+      activation.onLearnerInfo(connection, learnerInfo, nowMs, actions);
+      return actions;
     }
     ConnectedLearner learner = learners.find(connection);
     if (learner == null) {
       activation.drop(
-          connection, "the learner did not send FOLLOWERINFO or OBSERVERINFO first", steps);
-      return steps;
+          connection, "the learner did not send FOLLOWERINFO or OBSERVERINFO first", actions);
+      return actions;
     }
     learner.lastHeardMs = nowMs;
     if (message instanceof ZabMessage.Ack ack) {
-      onAck(learner, ack.zxid(), steps);
+      onAck(learner, ack.zxid(), actions);
     } else if (message instanceof ZabMessage.Request request) {
       if (activation.isEstablished() && !quorumConfig.hasResigned()) {
-        broadcast.plan(connection, request.request(), wallClockMs, nowMs, steps);
+        broadcast.plan(connection, request.request(), wallClockMs, nowMs, actions);
       }
     } else if (message instanceof ZabMessage.PingResponse pingResponse) {
       pingResponse.sessions().forEach(sessions::touch);
     } else if (message instanceof ZabMessage.SyncRequest) {
-      broadcast.sync(connection, steps);
+      broadcast.sync(connection, actions);
     } else if (message instanceof ZabMessage.Revalidate revalidate) {
       boolean alive =
           broadcast.revalidate(connection, revalidate.sessionId(), revalidate.timeoutMs());
-      send(steps, connection, new ZabMessage.RevalidateResponse(revalidate.sessionId(), alive));
+      send(actions, connection, new ZabMessage.RevalidateResponse(revalidate.sessionId(), alive));
     } else if (message instanceof ZabMessage.AckEpoch ackEpoch) {
-      activation.onAckEpoch(learner, ackEpoch, nowMs, steps);
+      activation.onAckEpoch(learner, ackEpoch, nowMs, actions);
     } else {
       String messageType = message.getClass().getSimpleName();
       activation.drop(
           connection,
           "the learner sent a message that only a leader may send: " + messageType,
-          steps);
+          actions);
     }
-    return steps;
+    return actions;
   }
 
   @Override
   public List<ZabAction> onLogSearched(long connection, boolean found) {
-    List<ZabAction> steps = new ArrayList<>();
-    activation.onLogSearched(connection, found, steps);
-    return steps;
+    List<ZabAction> actions = new ArrayList<>();
+    activation.onLogSearched(connection, found, actions);
+    return actions;
   }
 
-  private void onAck(ConnectedLearner learner, long zxid, List<ZabAction> steps) {
+  private void onAck(ConnectedLearner learner, long zxid, List<ZabAction> actions) {
     if (Zxid.isFirst(zxid)) {
-      activation.onNewLeaderAck(learner, zxid, nowMs, steps);
+      activation.onNewLeaderAck(learner, zxid, nowMs, actions);
     } else if (!learner.observer && learner.stage == ConnectedLearner.Stage.SYNCED) {
-      broadcast.onAck(learner.serverId, zxid, nowMs, steps);
+      broadcast.onAck(learner.serverId, zxid, nowMs, actions);
     }
   }
 
@@ -199,9 +200,9 @@ public final class ZabLeaderRole implements ZabRole {
     if (!activation.isEstablished() || quorumConfig.hasResigned()) {
       return List.of();
     }
-    List<ZabAction> steps = new ArrayList<>(2);
-    broadcast.plan(ZkSessionOwnerTracker.LOCAL, request, wallClockMs, nowMs, steps);
-    return steps;
+    List<ZabAction> actions = new ArrayList<>(2);
+    broadcast.plan(ZkSessionOwnerTracker.LOCAL, request, wallClockMs, nowMs, actions);
+    return actions;
   }
 
   @Override
@@ -209,16 +210,16 @@ public final class ZabLeaderRole implements ZabRole {
     if (!activation.isEstablished() || Zxid.epoch(zxid) != epoch()) {
       return List.of();
     }
-    List<ZabAction> steps = new ArrayList<>();
-    broadcast.onAck(serverId, zxid, nowMs, steps);
-    return steps;
+    List<ZabAction> actions = new ArrayList<>();
+    broadcast.onAck(serverId, zxid, nowMs, actions);
+    return actions;
   }
 
   @Override
   public List<ZabAction> onSync(long sessionId, int cxid) {
-    List<ZabAction> steps = new ArrayList<>(1);
-    broadcast.sync(ZkSessionOwnerTracker.LOCAL, steps);
-    return steps;
+    List<ZabAction> actions = new ArrayList<>(1);
+    broadcast.sync(ZkSessionOwnerTracker.LOCAL, actions);
+    return actions;
   }
 
   @Override
@@ -241,38 +242,38 @@ public final class ZabLeaderRole implements ZabRole {
   @Override
   public List<ZabAction> onClosed(long connection) {
     activation.removeLearner(connection);
-    return resign();
+    return switchLeaderIfDrained();
   }
 
-  private List<ZabAction> resign() {
-    List<ZabAction> steps = new ArrayList<>(1);
-    quorumConfig.switchLeaderIfDrained(nowMs, config.timeouts().heartbeatMs(), steps);
-    return steps;
+  private List<ZabAction> switchLeaderIfDrained() {
+    List<ZabAction> actions = new ArrayList<>(1);
+    quorumConfig.switchLeaderIfDrained(nowMs, config.timeouts().heartbeatMs(), actions);
+    return actions;
   }
 
   @Override
   public List<ZabAction> onTick(long nowMs) {
     this.nowMs = nowMs;
     if (quorumConfig.hasResigned()) {
-      return resign();
+      return switchLeaderIfDrained();
     }
-    List<ZabAction> steps = new ArrayList<>();
-    activation.checkQuorumTimeout(nowMs, steps);
-    if (!steps.isEmpty()) {
-      return steps;
+    List<ZabAction> actions = new ArrayList<>();
+    activation.checkQuorumTimeout(nowMs, actions);
+    if (!actions.isEmpty()) {
+      return actions;
     }
     for (ConnectedLearner learner : learners.all()) {
       String reason = livenessCheck.dropReason(learner, nowMs);
       if (reason != null) {
-        activation.drop(learner.connection, reason, steps);
+        activation.drop(learner.connection, reason, actions);
       } else if (learner.stage.compareTo(ConnectedLearner.Stage.SYNCING) >= 0) {
-        send(steps, learner.connection, new ZabMessage.Ping(broadcast.lastZxid()));
+        send(actions, learner.connection, new ZabMessage.Ping(broadcast.lastZxid()));
       }
     }
     if (activation.isEstablished()) {
-      livenessCheck.check(nowMs, steps);
+      livenessCheck.check(nowMs, actions);
     }
-    return steps;
+    return actions;
   }
 
   @Override
@@ -305,7 +306,7 @@ public final class ZabLeaderRole implements ZabRole {
     return "leader";
   }
 
-  private static void send(List<ZabAction> steps, long connection, ZabMessage message) {
-    steps.add(new ZabAction.Send(List.of(connection), message));
+  private static void send(List<ZabAction> actions, long connection, ZabMessage message) {
+    actions.add(new ZabAction.Send(List.of(connection), message));
   }
 }

@@ -20,14 +20,17 @@ public final class ZabObserverRole implements ZabRole {
    * Creates the role.
    *
    * @param sync a sync that has not begun
-   * @param clients supplies the local sessions to report in ping responses
+   * @param sessionSource supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
   public ZabObserverRole(
-      LearnerSyncReceiver sync, QuorumTimeouts timeouts, TouchedSessionSource clients, long nowMs) {
+      LearnerSyncReceiver sync,
+      QuorumTimeouts timeouts,
+      TouchedSessionSource sessionSource,
+      long nowMs) {
     this.sync = sync;
     this.reconfigHandler = sync.reconfigHandler();
-    this.link = new LearnerToLeaderLink(timeouts, clients, nowMs);
+    this.link = new LearnerToLeaderLink(timeouts, sessionSource, nowMs);
     this.committedLog = sync.committedLog();
   }
 
@@ -53,9 +56,9 @@ public final class ZabObserverRole implements ZabRole {
       return link.onMessage(message);
     }
     if (!sync.isUpToDate()) {
-      List<ZabAction> steps = sync.onMessage(message);
+      List<ZabAction> actions = sync.onMessage(message);
       lastZxid = sync.lastZxid();
-      return steps;
+      return actions;
     }
     if (message instanceof ZabMessage.Inform inform) {
       return onInform(inform.txn());

@@ -53,9 +53,9 @@ final class ZkSessionOwnerTracker implements ZkSessionValidator {
    */
   @Override
   public KeeperError check(long sessionId) {
-    KeeperError alive = sessions.check(sessionId);
-    if (alive != KeeperError.OK || !sessions.isGlobal(sessionId)) {
-      return alive; // a local session cannot move
+    KeeperError error = sessions.check(sessionId);
+    if (error != KeeperError.OK || !sessions.isGlobal(sessionId)) {
+      return error; // a local session cannot move
     }
     Long owner = owners.putIfAbsent(sessionId, requestConnection);
     return owner == null || owner == requestConnection ? KeeperError.OK : KeeperError.SESSION_MOVED;

@@ -17,10 +17,10 @@ import java.util.List;
  * <p>As in Apache ZooKeeper, zxids continue from the last logged zxid, whatever its epoch.
  */
 public final class ZkStandaloneRole implements ZabRole {
-  private final ZkTxnPreparer planner;
+  private final ZkTxnPreparer preparer;
   private final ZnodeTree tree;
   private final LeaderSessionTracker sessions;
-  private OutstandingZnodeChanges pending;
+  private OutstandingZnodeChanges pendingChanges;
   private final Deque<PreparedZkTxn> proposals = new ArrayDeque<>();
   private long lastZxid;
 
@@ -29,17 +29,17 @@ public final class ZkStandaloneRole implements ZabRole {
    *
    * @param tree the recovered tree, with the whole transaction log applied
    */
-  public ZkStandaloneRole(ZkTxnPreparer planner, ZnodeTree tree, LeaderSessionTracker sessions) {
-    this.planner = planner;
+  public ZkStandaloneRole(ZkTxnPreparer preparer, ZnodeTree tree, LeaderSessionTracker sessions) {
+    this.preparer = preparer;
     this.tree = tree;
     this.sessions = sessions;
-    this.pending = new OutstandingZnodeChanges(tree);
+    this.pendingChanges = new OutstandingZnodeChanges(tree);
     this.lastZxid = tree.lastZxid();
   }
 
   @Override
   public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
-    PreparedZkTxn proposal = planner.plan(request, pending, ++lastZxid, wallClockMs);
+    PreparedZkTxn proposal = preparer.prepare(request, pendingChanges, ++lastZxid, wallClockMs);
     proposals.add(proposal);
     return List.of(new ZabAction.LogPlanned(proposal));
   }
@@ -63,7 +63,7 @@ public final class ZkStandaloneRole implements ZabRole {
     List<PreparedZkTxn> committed = new ArrayList<>();
     while (!proposals.isEmpty() && proposals.element().zxid() <= zxid) {
       PreparedZkTxn next = proposals.remove();
-      pending.onCommitted(next);
+      pendingChanges.onCommitted(next);
       committed.add(next);
     }
     return List.of(new ZabAction.Commit(committed));
@@ -92,7 +92,7 @@ public final class ZkStandaloneRole implements ZabRole {
 
   @Override
   public void onTreeReplaced() {
-    pending = new OutstandingZnodeChanges(tree);
+    pendingChanges = new OutstandingZnodeChanges(tree);
     lastZxid = tree.lastZxid();
   }
 

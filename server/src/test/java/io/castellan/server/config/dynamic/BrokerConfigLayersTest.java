@@ -32,7 +32,7 @@ class BrokerConfigLayersTest {
         Settings.of(
             ConfigTable.broker(),
             Map.of("config.providers", "file", "config.providers.file.class", FILE_PROVIDER));
-    Map<String, String> withOwn =
+    Map<String, String> withDynamicProvider =
         Map.of(
             "config.providers", "file",
             "config.providers.file.class", FILE_PROVIDER,
@@ -40,7 +40,7 @@ class BrokerConfigLayersTest {
     List<String> problems = new ArrayList<>();
 
     assertEquals(7_200_000, retention(withProviders, Map.of("log.retention.ms", days), problems));
-    assertEquals(7_200_000, retention(EMPTY_CONFIG, withOwn, problems));
+    assertEquals(7_200_000, retention(EMPTY_CONFIG, withDynamicProvider, problems));
     assertEquals(List.of(), problems);
     // Without a provider, the reference is an invalid value.
     assertEquals(604_800_000, retention(EMPTY_CONFIG, Map.of("log.retention.ms", days), problems));
@@ -94,8 +94,8 @@ class BrokerConfigLayersTest {
    */
   @Test
   void staticProviderRestrictionsApplyToDynamicConfig(@TempDir Path directory) throws Exception {
-    Path open = Files.createDirectory(directory.resolve("open"));
-    Files.writeString(open.resolve("values"), "days=5");
+    Path allowedDir = Files.createDirectory(directory.resolve("open"));
+    Files.writeString(allowedDir.resolve("values"), "days=5");
     Files.writeString(directory.resolve("values"), "days=5");
     Settings limited =
         Settings.of(
@@ -106,19 +106,19 @@ class BrokerConfigLayersTest {
                 "config.providers.file.class",
                 FILE_PROVIDER,
                 "config.providers.file.param.allowed.paths",
-                open.toString()));
-    String closed = ":" + directory + "/values:days}";
+                allowedDir.toString()));
+    String forbiddenReference = ":" + directory + "/values:days}";
     Map<String, String> stored = new HashMap<>();
     stored.put("config.providers", "file,mine");
     stored.put("config.providers.mine.class", FILE_PROVIDER);
     stored.put("config.providers.file.param.allowed.paths", directory.toString());
-    for (String rejected : List.of("${file" + closed, "${mine" + closed)) {
+    for (String rejected : List.of("${file" + forbiddenReference, "${mine" + forbiddenReference)) {
       stored.put("log.retention.ms", rejected);
       assertThrows(
           ConfigException.class,
           () -> BrokerConfigLayers.check(limited, stored, Set.of("log.retention.ms")));
     }
-    stored.put("log.retention.ms", "${file:" + open + "/values:days}");
+    stored.put("log.retention.ms", "${file:" + allowedDir + "/values:days}");
     BrokerConfigLayers.check(limited, stored, Set.of("log.retention.ms"));
   }
 

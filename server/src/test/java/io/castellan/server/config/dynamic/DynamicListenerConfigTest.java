@@ -33,10 +33,10 @@ class DynamicListenerConfigTest {
   @Test
   void addsMovesAndRemovesListeners() {
     Map<String, String> two = Map.of("listeners", "PLAINTEXT://:9092,OUT://:9093");
-    assertEquals("[PLAINTEXT://:9092, OUT://:9093]", changed(Map.of(), two));
+    assertEquals("[PLAINTEXT://:9092, OUT://:9093]", listenersAfterUpdate(Map.of(), two));
     Map<String, String> moved = Map.of("listeners", "PLAINTEXT://:9094,OUT://:9093");
-    assertEquals("[PLAINTEXT://:9094, OUT://:9093]", changed(two, moved));
-    assertEquals("[PLAINTEXT://:9092]", changed(moved, Map.of()));
+    assertEquals("[PLAINTEXT://:9094, OUT://:9093]", listenersAfterUpdate(two, moved));
+    assertEquals("[PLAINTEXT://:9092]", listenersAfterUpdate(moved, Map.of()));
     Map<String, String> advertised = Map.of("advertised.listeners", "PLAINTEXT://outside:1");
     assertEquals(
         "[PLAINTEXT://outside:1]",
@@ -67,8 +67,9 @@ class DynamicListenerConfigTest {
             "listener.name.plaintext.sasl.enabled.mechanisms", "PLAIN"),
         "listener.name.plaintext.sasl.enabled.mechanisms: cannot be changed together with the"
             + " listener addresses");
-    changed(Map.of(), Map.of("listener.name.plaintext.sasl.enabled.mechanisms", "PLAIN"));
-    changed(
+    listenersAfterUpdate(
+        Map.of(), Map.of("listener.name.plaintext.sasl.enabled.mechanisms", "PLAIN"));
+    listenersAfterUpdate(
         Map.of(),
         Map.of(
             "listeners", "PLAINTEXT://:9092,OUT://:9093",
@@ -80,8 +81,9 @@ class DynamicListenerConfigTest {
   /** An invalid value that was written directly to ZooKeeper must not block the next update. */
   @Test
   void invalidStoredValueDoesNotBlockUpdate() {
-    Map<String, String> wrong = Map.of("listeners", "NOWHERE");
-    assertEquals("[PLAINTEXT://:9092]", changed(wrong, Map.of("log.retention.ms", "5")));
+    Map<String, String> invalid = Map.of("listeners", "NOWHERE");
+    assertEquals(
+        "[PLAINTEXT://:9092]", listenersAfterUpdate(invalid, Map.of("log.retention.ms", "5")));
   }
 
   /** A dynamic password can be a config provider reference, as in server.properties. */
@@ -106,7 +108,7 @@ class DynamicListenerConfigTest {
     Files.delete(directory.resolve("ks"));
     assertRejected(dynamicConfig, "listener.name.out.ssl.keystore.password: ${dir:");
     // The dynamic config can be removed even though its reference no longer resolves.
-    assertEquals("[PLAINTEXT://:9092]", changed(dynamicConfig, Map.of()));
+    assertEquals("[PLAINTEXT://:9092]", listenersAfterUpdate(dynamicConfig, Map.of()));
   }
 
   /**
@@ -120,9 +122,9 @@ class DynamicListenerConfigTest {
       assertRejected(customBuilder, key + ": org.example.Names is not supported");
       assertThrows(ConfigException.class, () -> DynamicListenerConfig.of(FILE, customBuilder));
       // A value that was written directly to ZooKeeper can be removed.
-      assertEquals("[PLAINTEXT://:9092]", changed(customBuilder, Map.of()));
+      assertEquals("[PLAINTEXT://:9092]", listenersAfterUpdate(customBuilder, Map.of()));
     }
-    changed(
+    listenersAfterUpdate(
         Map.of(),
         Map.of(
             BUILDER,
@@ -155,14 +157,16 @@ class DynamicListenerConfigTest {
     }
   }
 
-  private static String changed(Map<String, String> before, Map<String, String> after) {
+  private static String listenersAfterUpdate(
+      Map<String, String> before, Map<String, String> after) {
     return DynamicListenerConfig.validateChange(FILE, before, after).listeners().toString();
   }
 
   private static void assertRejected(Map<String, String> after, String expectedText) {
     String message =
         String.valueOf(
-            assertThrows(ConfigException.class, () -> changed(Map.of(), after)).getMessage());
+            assertThrows(ConfigException.class, () -> listenersAfterUpdate(Map.of(), after))
+                .getMessage());
     assertTrue(message.contains(expectedText), message);
   }
 }

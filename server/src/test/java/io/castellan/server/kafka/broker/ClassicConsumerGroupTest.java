@@ -315,9 +315,9 @@ class ClassicConsumerGroupTest {
   }
 
   /** Polls the members in turn until the condition holds. */
-  private static void await(BooleanSupplier expected, TestConsumer... members) {
+  private static void await(BooleanSupplier condition, TestConsumer... members) {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (!expected.getAsBoolean()) {
+    while (!condition.getAsBoolean()) {
       assertTrue(
           System.nanoTime() < deadline,
           () ->

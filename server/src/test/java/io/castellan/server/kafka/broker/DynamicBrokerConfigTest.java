@@ -24,12 +24,12 @@ class DynamicBrokerConfigTest {
   /** At startup the logs are opened before the broker joins the cluster. */
   @Test
   void loadsDynamicConfigBeforeLogsAreOpened(@TempDir Path dir) throws Exception {
-    try (RegisteredBrokerFixture joined = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
-      ZkEntityConfigAdmin entityAdmin = joined.member().zkStores().entityAdmin();
+    try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
+      ZkEntityConfigAdmin entityAdmin = fixture.lifecycle().zkStores().entityAdmin();
       write(entityAdmin, "brokers/<default>", Map.of(THREADS, "3", "log.retention.ms", "soon"));
-      assertEquals(3, threads(joined, entityAdmin));
+      assertEquals(3, loadRecoveryThreads(fixture, entityAdmin));
       write(entityAdmin, "brokers/0", Map.of(THREADS, "4"));
-      assertEquals(4, threads(joined, entityAdmin));
+      assertEquals(4, loadRecoveryThreads(fixture, entityAdmin));
     }
   }
 
@@ -39,8 +39,8 @@ class DynamicBrokerConfigTest {
    */
   @Test
   void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
-    try (RegisteredBrokerFixture joined = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
-      ZkEntityConfigAdmin entityAdmin = joined.member().zkStores().entityAdmin();
+    try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
+      ZkEntityConfigAdmin entityAdmin = fixture.lifecycle().zkStores().entityAdmin();
       Path file = dir.resolve("values");
       write(
           entityAdmin,
@@ -53,20 +53,23 @@ class DynamicBrokerConfigTest {
               "log.retention.ms",
               "${f:" + file + ":ms}"));
       String rejection =
-          assertThrows(ExecutionException.class, () -> threads(joined, entityAdmin)).toString();
+          assertThrows(ExecutionException.class, () -> loadRecoveryThreads(fixture, entityAdmin))
+              .toString();
       assertTrue(rejection.contains("log.retention.ms: ${f:" + file), rejection);
       Files.writeString(file, "ms=-1");
-      assertEquals(2, threads(joined, entityAdmin));
+      assertEquals(2, loadRecoveryThreads(fixture, entityAdmin));
       Files.delete(file);
       write(entityAdmin, "brokers/0", Map.of("log.retention.ms", "-1"));
       assertEquals(
-          2, threads(joined, entityAdmin), "the per-broker value overrides the one from the file");
+          2,
+          loadRecoveryThreads(fixture, entityAdmin),
+          "the per-broker value overrides the one from the file");
     }
   }
 
-  private static int threads(RegisteredBrokerFixture joined, ZkEntityConfigAdmin entityAdmin)
-      throws Exception {
-    DynamicBrokerConfig settings = new DynamicBrokerConfig(joined.config().settings(), 0);
+  private static int loadRecoveryThreads(
+      RegisteredBrokerFixture fixture, ZkEntityConfigAdmin entityAdmin) throws Exception {
+    DynamicBrokerConfig settings = new DynamicBrokerConfig(fixture.config().settings(), 0);
     settings.load(entityAdmin).get(60, TimeUnit.SECONDS);
     return LogSettings.of(settings.effective()).recoveryThreadsPerDir();
   }

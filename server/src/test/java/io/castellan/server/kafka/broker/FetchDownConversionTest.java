@@ -72,10 +72,10 @@ class FetchDownConversionTest {
       produce(codec, 10 * batch, 10, 20);
     }
     for (int offset = 0; offset < 50; offset += 7) {
-      List<Record> found = records(fetch(version, offset, 1 << 20, 0), offset);
-      assertEquals(50 - offset, found.size());
-      for (int i = 0; i < found.size(); i++) {
-        Record record = found.get(i);
+      List<Record> records = records(fetch(version, offset, 1 << 20, 0), offset);
+      assertEquals(50 - offset, records.size());
+      for (int i = 0; i < records.size(); i++) {
+        Record record = records.get(i);
         assertEquals(offset + i, record.offset());
         assertEquals("key " + (offset + i), text(record.key()));
         assertEquals(20, record.valueSize());
@@ -158,8 +158,8 @@ class FetchDownConversionTest {
       produce(CompressionType.NONE, 4, 1, 10);
       client = first;
     }
-    Fetch.Response woken = (Fetch.Response) client.receive(ApiKey.FETCH, 3, waiting);
-    assertEquals(4, records(woken.responses().get(0).partitions().get(0), 3).get(0).offset());
+    Fetch.Response response = (Fetch.Response) client.receive(ApiKey.FETCH, 3, waiting);
+    assertEquals(4, records(response.responses().get(0).partitions().get(0), 3).get(0).offset());
   }
 
   private static ByteBuf endOfTransaction() {

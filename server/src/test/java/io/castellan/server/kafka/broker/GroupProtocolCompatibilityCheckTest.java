@@ -47,14 +47,14 @@ class GroupProtocolCompatibilityCheckTest {
   private final NettyTransport transport = NettyTransport.open("offer-test", 1);
   private final Lane lane = new Lane("offer-test", 100, Clock.SYSTEM, (failed, error) -> {});
   private volatile ClusterImage image = ClusterImage.empty("c");
-  private GroupProtocolCompatibilityCheck gate;
+  private GroupProtocolCompatibilityCheck compatibilityCheck;
   private ServerSocket peer;
 
   @BeforeEach
   void start() throws IOException {
     peer = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     peer.setSoTimeout(60_000);
-    gate =
+    compatibilityCheck =
         new GroupProtocolCompatibilityCheck(
             lane,
             () -> 0,
@@ -66,12 +66,12 @@ class GroupProtocolCompatibilityCheckTest {
                 "PLAINTEXT",
                 (link, loop) -> link));
     lane.start();
-    gate.start();
+    compatibilityCheck.start();
   }
 
   @AfterEach
   void stop() throws IOException {
-    gate.close();
+    compatibilityCheck.close();
     peer.close();
     lane.close();
     transport.close();
@@ -79,7 +79,7 @@ class GroupProtocolCompatibilityCheckTest {
 
   @Test
   void singleBrokerAllowsNewGroups() {
-    assertEquals(ErrorCode.NONE, gate.checkNewGroup());
+    assertEquals(ErrorCode.NONE, compatibilityCheck.checkNewGroup());
   }
 
   @Test
@@ -167,10 +167,10 @@ class GroupProtocolCompatibilityCheckTest {
       out.writeShort(updateMetadata);
       out.flush();
       long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (gate.checkNewGroup() != expected && System.nanoTime() < untilNanos) {
+      while (compatibilityCheck.checkNewGroup() != expected && System.nanoTime() < untilNanos) {
         Thread.onSpinWait();
       }
-      assertEquals(expected, gate.checkNewGroup());
+      assertEquals(expected, compatibilityCheck.checkNewGroup());
     }
   }
 
@@ -178,7 +178,7 @@ class GroupProtocolCompatibilityCheckTest {
     CountDownLatch done = new CountDownLatch(1);
     lane.execute(done::countDown);
     done.await();
-    return gate.checkNewGroup();
+    return compatibilityCheck.checkNewGroup();
   }
 
   /** Marks broker 0 as live, and also the other broker unless its ID is 0. */
@@ -215,6 +215,6 @@ class GroupProtocolCompatibilityCheckTest {
 
   private void change(ClusterDelta delta) {
     image = image.apply(delta);
-    gate.onImage();
+    compatibilityCheck.onImage();
   }
 }

@@ -215,15 +215,15 @@ class KafkaRequestLimitsTest {
 
   @TestFactory
   Stream<DynamicTest> acceptsEveryArrayUpToEntryLimitAndRejectsLarger() throws IOException {
-    ApiVersions.Response served =
+    ApiVersions.Response apiVersions =
         (ApiVersions.Response)
             Objects.requireNonNull(
                 sendAndReceive(
                     ApiKey.API_VERSIONS, 3, new ApiVersions.Request("test", "1.0", null, -1)));
-    return served.apiKeys().stream()
+    return apiVersions.apiKeys().stream()
         .map(key -> Objects.requireNonNull(ApiKey.forId(key.apiKey())))
         .filter(api -> !CONTROL_PLANE.contains(api))
-        .flatMap(api -> arrayTargets(api, served).stream())
+        .flatMap(api -> arrayTargets(api, apiVersions).stream())
         .map(target -> DynamicTest.dynamicTest(target.toString(), () -> check(target)));
   }
 

@@ -149,7 +149,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
     table.register(
         Produce.Request.class,
         new ProduceHandler(
-            replicaManager.table(),
+            replicaManager.registry(),
             cluster,
             new ProduceAppender(new UnavailableTxnCoordinator(), () -> false),
             topicStats,
@@ -159,7 +159,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
     table.register(
         Fetch.Request.class,
         new FetchHandler(
-            replicaManager.table(),
+            replicaManager.registry(),
             cluster,
             new FetchSessionCache(100, Clock.SYSTEM, Long.MAX_VALUE),
             readLane,
@@ -168,30 +168,30 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
             ReplicationThrottle.NONE));
     table.register(
         ListOffsets.Request.class,
-        new ListOffsetsHandler(replicaManager.table(), cluster, readLane, Clock.SYSTEM));
+        new ListOffsetsHandler(replicaManager.registry(), cluster, readLane, Clock.SYSTEM));
     table.register(
         OffsetForLeaderEpoch.Request.class,
-        new OffsetForLeaderEpochHandler(replicaManager.table(), cluster));
+        new OffsetForLeaderEpochHandler(replicaManager.registry(), cluster));
     table.register(
-        DeleteRecords.Request.class, new DeleteRecordsHandler(replicaManager.table(), cluster));
+        DeleteRecords.Request.class, new DeleteRecordsHandler(replicaManager.registry(), cluster));
     table.register(
         DescribeProducers.Request.class,
-        new DescribeProducersHandler(replicaManager.table(), cluster));
+        new DescribeProducersHandler(replicaManager.registry(), cluster));
     table.register(
         WriteTxnMarkers.Request.class,
         new WriteTxnMarkersHandler(
-            replicaManager.table(),
+            replicaManager.registry(),
             cluster,
             new TxnMarkerAppender(
                 Clock.SYSTEM, 1000, (topic, partition, producerId, offset, committed) -> {})));
     table.register(
         DescribeLogDirs.Request.class,
         new DescribeLogDirsHandler(
-            replicaManager.table(),
+            replicaManager.registry(),
             directories,
             new ReplicaAlterLogDirsManager(
                 replicaManager.logManager(),
-                replicaManager.table(),
+                replicaManager.registry(),
                 readLane,
                 () -> Long.MAX_VALUE),
             readLane));
@@ -209,7 +209,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
     CoordinatorLog log =
         new PartitionBackedCoordinatorLog(
             TransactionStateTopic.NAME,
-            replicaManager.table(),
+            replicaManager.registry(),
             PartitionAppendRequest.ACKS_ALL,
             1000,
             1000);
@@ -240,7 +240,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
   /** Appends to partition 0 as the transaction coordinator does, and returns the first offset. */
   long appendAsCoordinator(String topic, ByteBuf records) throws Exception {
     CompletableFuture<LogAppendResult> done = new CompletableFuture<>();
-    Objects.requireNonNull(replicaManager.table().find(topic, 0), topic)
+    Objects.requireNonNull(replicaManager.registry().find(topic, 0), topic)
         .append(
             new PartitionAppendRequest(
                 records, AppendOrigin.COORDINATOR, (short) 1, 1000, done::complete));
@@ -317,7 +317,7 @@ final class NoZooKeeperTestBroker implements AutoCloseable {
 
   /** Returns a partition that this broker leads. */
   HostedPartitionHandle partition(String topic, int partition) {
-    return Objects.requireNonNull(replicaManager.table().find(topic, partition));
+    return Objects.requireNonNull(replicaManager.registry().find(topic, partition));
   }
 
   /** Returns the single-threaded executor on which fetches read from disk. */

@@ -51,13 +51,13 @@ final class OversizedKafkaRequestBuilder {
   /** Returns a target for each array in the first sample. */
   static Collection<ArrayTarget> of(ApiKey api, int version, List<? extends Record> samples) {
     MessageSchema schema = MessageSchema.of(samples.get(0).getClass(), version);
-    Record fitted = RawKafkaClient.restrictToVersion(schema, samples.get(0));
+    Record sample = RawKafkaClient.restrictToVersion(schema, samples.get(0));
     List<ArrayTarget> targets = new ArrayList<>();
     findArrays(
         schema,
-        fitted,
+        sample,
         List.of(),
-        path -> targets.add(new ArrayTarget(api, version, fitted, path)));
+        path -> targets.add(new ArrayTarget(api, version, sample, path)));
     return targets;
   }
 

@@ -26,9 +26,9 @@ class RegexSubscriptionResolverTest {
   private static final int LANE_STACK_BYTES = 512 * 1024;
 
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-  private final Map<String, List<String>> found = new HashMap<>();
+  private final Map<String, List<String>> matches = new HashMap<>();
   private long stepNanos;
-  private long jumpNanos;
+  private long clockOffsetNanos;
 
   private RegexSubscriptionResolver resolverFor(String... topics) {
     ClusterDelta delta = new ClusterDelta();
@@ -37,13 +37,13 @@ class RegexSubscriptionResolverTest {
     }
     ClusterImage image = ClusterImage.empty("c").apply(delta);
     return new RegexSubscriptionResolver(
-        tasks::add, () -> image, (group, result) -> found.putAll(result), this::nanos);
+        tasks::add, () -> image, (group, result) -> matches.putAll(result), this::nanos);
   }
 
   /** A clock that advances by {@code stepNanos} on every call, to simulate slow matching. */
   private long nanos() {
-    jumpNanos += stepNanos;
-    return System.nanoTime() + jumpNanos;
+    clockOffsetNanos += stepNanos;
+    return System.nanoTime() + clockOffsetNanos;
   }
 
   @Test
@@ -54,7 +54,7 @@ class RegexSubscriptionResolverTest {
       tasks.remove().run();
     }
 
-    assertEquals(Map.of("a.*", List.of("a1", "a2"), "b", List.of()), found);
+    assertEquals(Map.of("a.*", List.of("a1", "a2"), "b", List.of()), matches);
   }
 
   @Test
@@ -122,7 +122,7 @@ class RegexSubscriptionResolverTest {
     lane.start();
     lane.join();
     assertNull(thrown.get());
-    assertEquals(List.of("orders-7"), found.get(regexes.get(regexes.size() - 1)));
+    assertEquals(List.of("orders-7"), matches.get(regexes.get(regexes.size() - 1)));
   }
 
   /**
@@ -142,7 +142,7 @@ class RegexSubscriptionResolverTest {
       tasks.remove().run();
     }
     assertTrue(slices > 1, "slices: " + slices);
-    assertEquals(regexes, found.keySet());
+    assertEquals(regexes, matches.keySet());
   }
 
   /**
@@ -158,7 +158,7 @@ class RegexSubscriptionResolverTest {
       tasks.remove().run();
     }
 
-    assertEquals(Map.of("t1", List.of("t1")), found);
+    assertEquals(Map.of("t1", List.of("t1")), matches);
   }
 
   @Test
@@ -169,7 +169,7 @@ class RegexSubscriptionResolverTest {
       tasks.remove().run();
     }
 
-    assertEquals(Map.of("t.*", List.of("t1", "t2")), found);
+    assertEquals(Map.of("t.*", List.of("t1", "t2")), matches);
   }
 
   @Test
@@ -177,6 +177,6 @@ class RegexSubscriptionResolverTest {
     resolverFor("a".repeat(200) + "b").resolve("g", Set.of("(a*)*c", "(a|aa)+$"), topic -> true);
     tasks.remove().run();
 
-    assertEquals(Set.of(List.of()), Set.copyOf(found.values()));
+    assertEquals(Set.of(List.of()), Set.copyOf(matches.values()));
   }
 }

@@ -129,9 +129,9 @@ record SampleKafkaRequests(Uuid topicId) {
               new Heartbeat.Request("", -1, "", null));
       case "LeaveGroup" ->
           List.of(
-              new LeaveGroup.Request(GROUP, "member", leaving("member", null)),
-              new LeaveGroup.Request(UNKNOWN, "member", leaving("", "instance")),
-              new LeaveGroup.Request("", "", leaving("member", null)),
+              new LeaveGroup.Request(GROUP, "member", leavingMembers("member", null)),
+              new LeaveGroup.Request(UNKNOWN, "member", leavingMembers("", "instance")),
+              new LeaveGroup.Request("", "", leavingMembers("member", null)),
               new LeaveGroup.Request(GROUP, "", List.of()));
       case "OffsetCommit" ->
           List.of(commit(GROUP, -1), commit(GROUP, 7), commit(UNKNOWN, 7), commit("", -1));
@@ -450,22 +450,23 @@ record SampleKafkaRequests(Uuid topicId) {
             detailed ->
                 new DescribeConfigs.Request(
                     List.of(
-                        described(TOPIC_RESOURCE, TOPIC, null),
-                        described(TOPIC_RESOURCE, TOPIC, List.of("retention.ms", "no.such")),
-                        described(TOPIC_RESOURCE, UNKNOWN, null),
-                        described(TOPIC_RESOURCE, "bad name", null),
-                        described(BROKER_RESOURCE, "0", null),
-                        described(BROKER_RESOURCE, "", null),
-                        described(BROKER_RESOURCE, "77", null),
-                        described(BROKER_RESOURCE, "nonsense", null),
-                        described((byte) 8, "0", null),
-                        described((byte) 99, "x", null)),
+                        describeConfigsResource(TOPIC_RESOURCE, TOPIC, null),
+                        describeConfigsResource(
+                            TOPIC_RESOURCE, TOPIC, List.of("retention.ms", "no.such")),
+                        describeConfigsResource(TOPIC_RESOURCE, UNKNOWN, null),
+                        describeConfigsResource(TOPIC_RESOURCE, "bad name", null),
+                        describeConfigsResource(BROKER_RESOURCE, "0", null),
+                        describeConfigsResource(BROKER_RESOURCE, "", null),
+                        describeConfigsResource(BROKER_RESOURCE, "77", null),
+                        describeConfigsResource(BROKER_RESOURCE, "nonsense", null),
+                        describeConfigsResource((byte) 8, "0", null),
+                        describeConfigsResource((byte) 99, "x", null)),
                     detailed,
                     detailed))
         .toList();
   }
 
-  private static DescribeConfigs.Request.Resource described(
+  private static DescribeConfigs.Request.Resource describeConfigsResource(
       byte type, String name, @Nullable List<String> keys) {
     return new DescribeConfigs.Request.Resource(type, name, keys);
   }
@@ -475,15 +476,15 @@ record SampleKafkaRequests(Uuid topicId) {
         new AlterConfigs.Request(List.of(), false),
         new AlterConfigs.Request(
             List.of(
-                altered(TOPIC_RESOURCE, TOPIC, "retention.ms", "100000"),
-                altered(TOPIC_RESOURCE, UNKNOWN, "retention.ms", "100000"),
-                altered(TOPIC_RESOURCE, "bad name", "retention.ms", null),
-                altered(BROKER_RESOURCE, "0", "no.such", "1"),
-                altered((byte) 99, "x", "y", "z")),
+                alterConfigsResource(TOPIC_RESOURCE, TOPIC, "retention.ms", "100000"),
+                alterConfigsResource(TOPIC_RESOURCE, UNKNOWN, "retention.ms", "100000"),
+                alterConfigsResource(TOPIC_RESOURCE, "bad name", "retention.ms", null),
+                alterConfigsResource(BROKER_RESOURCE, "0", "no.such", "1"),
+                alterConfigsResource((byte) 99, "x", "y", "z")),
             true));
   }
 
-  private static AlterConfigs.Request.Resource altered(
+  private static AlterConfigs.Request.Resource alterConfigsResource(
       byte type, String name, String key, @Nullable String value) {
     return new AlterConfigs.Request.Resource(
         type, name, List.of(new AlterConfigs.Request.AlterableConfig(key, value)));
@@ -494,16 +495,16 @@ record SampleKafkaRequests(Uuid topicId) {
         new IncrementalAlterConfigs.Request(List.of(), false),
         new IncrementalAlterConfigs.Request(
             List.of(
-                changed(TOPIC_RESOURCE, TOPIC, "retention.ms", 0, "100000"),
-                changed(TOPIC_RESOURCE, UNKNOWN, "retention.ms", 1, null),
-                changed(TOPIC_RESOURCE, "bad name", "retention.ms", 2, "x"),
-                changed(TOPIC_RESOURCE, "known-too", "retention.ms", 9, "x"),
-                changed(BROKER_RESOURCE, "0", "no.such", 0, "1"),
-                changed((byte) 99, "x", "y", 0, "z")),
+                incrementalAlterResource(TOPIC_RESOURCE, TOPIC, "retention.ms", 0, "100000"),
+                incrementalAlterResource(TOPIC_RESOURCE, UNKNOWN, "retention.ms", 1, null),
+                incrementalAlterResource(TOPIC_RESOURCE, "bad name", "retention.ms", 2, "x"),
+                incrementalAlterResource(TOPIC_RESOURCE, "known-too", "retention.ms", 9, "x"),
+                incrementalAlterResource(BROKER_RESOURCE, "0", "no.such", 0, "1"),
+                incrementalAlterResource((byte) 99, "x", "y", 0, "z")),
             true));
   }
 
-  private static IncrementalAlterConfigs.Request.AlterConfigsResource changed(
+  private static IncrementalAlterConfigs.Request.AlterConfigsResource incrementalAlterResource(
       byte type, String name, String key, int operation, @Nullable String value) {
     return new IncrementalAlterConfigs.Request.AlterConfigsResource(
         type,
@@ -538,7 +539,7 @@ record SampleKafkaRequests(Uuid topicId) {
         group, generation, "member", instance, "consumer", "range", List.of());
   }
 
-  private static List<LeaveGroup.Request.MemberIdentity> leaving(
+  private static List<LeaveGroup.Request.MemberIdentity> leavingMembers(
       String member, @Nullable String instance) {
     return List.of(new LeaveGroup.Request.MemberIdentity(member, instance, "why"));
   }

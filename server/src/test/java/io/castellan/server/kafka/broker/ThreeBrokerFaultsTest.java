@@ -159,11 +159,11 @@ class ThreeBrokerFaultsTest {
     }
   }
 
-  private static void await(Admin admin, Predicate<TopicPartitionInfo> expected) throws Exception {
+  private static void await(Admin admin, Predicate<TopicPartitionInfo> condition) throws Exception {
     long startNanos = System.nanoTime();
     while (true) {
       TopicDescription topic = admin.describeTopics(List.of("t")).allTopicNames().get().get("t");
-      if (topic != null && topic.partitions().stream().allMatch(expected)) {
+      if (topic != null && topic.partitions().stream().allMatch(condition)) {
         return;
       }
       assertTrue(

@@ -24,23 +24,25 @@ import org.junit.jupiter.api.Test;
 final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   @Test
   void registersAgainAfterSessionExpiry() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, now -> leads(now, "t", 0));
-    long before = member.controllerClient().brokerEpoch();
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, current -> leads(current, "t", 0));
+    long oldBrokerEpoch = broker.controllerClient().brokerEpoch();
     zookeeper.expire(owner("/brokers/ids/3"));
     awaitImage(
-        member,
-        now -> now.broker(BROKER) != null && requireNonNull(now.broker(BROKER)).epoch() != before);
-    assertNotEquals(before, member.controllerClient().brokerEpoch());
+        broker,
+        current ->
+            current.broker(BROKER) != null
+                && requireNonNull(current.broker(BROKER)).epoch() != oldBrokerEpoch);
+    assertNotEquals(oldBrokerEpoch, broker.controllerClient().brokerEpoch());
     assertEquals("2", read("/controller_epoch"));
-    assertEquals(ErrorCode.NONE, createTopic(member, "u", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, now -> leads(now, "t", 0) && leads(now, "u", 0));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "u", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "u", 0));
   }
 
   @Test
   void isReelectedAfterControllerZnodeIsDeleted() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     delete("/controller");
     awaitExistsResult("/controller", KeeperError.OK);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
@@ -48,37 +50,38 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
       Thread.onSpinWait();
     }
     assertEquals("2", read("/controller_epoch"));
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, now -> leads(now, "t", 0));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, current -> leads(current, "t", 0));
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":2"));
   }
 
   @Test
   void resignsAndIsReelectedWhenWriteIsFenced() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     CompletableFuture<KeeperError> raised = new CompletableFuture<>();
-    tool.setData("/controller_epoch", bytes("41"), -1, result -> raised.complete(result.error()));
+    toolClient.setData(
+        "/controller_epoch", bytes("41"), -1, result -> raised.complete(result.error()));
     assertEquals(KeeperError.OK, raised.get(10, TimeUnit.SECONDS));
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     // The controller's write is fenced. The broker still owns /controller, but must win a new
     // epoch.
-    awaitImage(member, now -> leads(now, "t", 0));
+    awaitImage(broker, current -> leads(current, "t", 0));
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":42"));
   }
 
   @Test
   void recreatesDeletedPartitionState() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     // The fake broker must accept connections, or the controller would consider it down.
-    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-      put("/brokers/ids/9", registration(silent));
-      awaitImage(member, now -> now.broker(9) != null);
+    try (ServerSocket silentListener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      put("/brokers/ids/9", registration(silentListener));
+      awaitImage(broker, current -> current.broker(9) != null);
       assertEquals(
-          ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3, 9)))));
-      awaitImage(member, now -> leads(now, "t", 0));
+          ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3, 9)))));
+      awaitImage(broker, current -> leads(current, "t", 0));
       delete("/brokers/topics/t/partitions/0/state");
       delete("/brokers/ids/9");
-      awaitImage(member, now -> isr(now, "t", 0).equals(List.of(3)));
+      awaitImage(broker, current -> isr(current, "t", 0).equals(List.of(3)));
       assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"leader_epoch\":1,"));
     }
   }
@@ -86,14 +89,14 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   /** Old tools do not check that the assigned brokers exist. */
   @Test
   void partitionAssignedOnlyToUnknownBrokerStartsWhenThatBrokerRegisters() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[99,3],\"1\":[99],\"2\":[3]}}");
-    awaitImage(member, now -> leads(now, "t", 0) && leads(now, "t", 2));
-    assertEquals(List.of(3), isr(member.metadataCache().image(), "t", 0));
-    assertEquals(List.of(), isr(member.metadataCache().image(), "t", 1));
-    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-      put("/brokers/ids/99", registration(silent));
-      awaitImage(member, now -> isr(now, "t", 1).equals(List.of(99)));
+    awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "t", 2));
+    assertEquals(List.of(3), isr(broker.metadataCache().image(), "t", 0));
+    assertEquals(List.of(), isr(broker.metadataCache().image(), "t", 1));
+    try (ServerSocket silentListener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      put("/brokers/ids/99", registration(silentListener));
+      awaitImage(broker, current -> isr(current, "t", 1).equals(List.of(99)));
     }
   }
 
@@ -103,16 +106,16 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
    */
   @Test
   void shuttingDownBrokerDoesNotRunForController() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-      put("/brokers/ids/99", registration(silent));
-      awaitImage(member, now -> now.brokers().containsKey(99));
-      member.controlledShutdown().get(10, TimeUnit.SECONDS);
+    BrokerLifecycle broker = joinedBroker("");
+    try (ServerSocket silentListener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      put("/brokers/ids/99", registration(silentListener));
+      awaitImage(broker, current -> current.brokers().containsKey(99));
+      broker.controlledShutdown().get(10, TimeUnit.SECONDS);
       awaitExistsResult("/controller", KeeperError.NO_NODE);
       for (int other = 99; other < 102; other++) {
         put("/controller", "{\"version\":1,\"brokerid\":" + other + ",\"timestamp\":\"1\"}");
-        int now = other;
-        awaitImage(member, image -> image.controllerId() == now);
+        int current = other;
+        awaitImage(broker, image -> image.controllerId() == current);
         delete("/controller");
       }
       assertEquals("1", read("/controller_epoch"));
@@ -130,94 +133,96 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   /** A watch fires only once, so an event during the initial load must not be dropped. */
   @Test
   void detectsBrokersThatRegisterDuringControllerLoad() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
     for (int partition = 0; partition < 200; partition++) {
       replicas.put(partition, List.of(BROKER));
     }
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", replicas));
-    awaitImage(member, now -> leads(now, "t", 199));
-    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", replicas));
+    awaitImage(broker, current -> leads(current, "t", 199));
+    try (ServerSocket silentListener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       delete("/controller");
       for (int id = 10; id < 50; id++) {
         // These brokers register before, during and after the new controller's initial load.
-        put("/brokers/ids/" + id, registration(silent));
+        put("/brokers/ids/" + id, registration(silentListener));
       }
-      awaitImage(member, now -> now.brokers().size() == 41);
+      awaitImage(broker, current -> current.brokers().size() == 41);
     }
   }
 
   @Test
   void resentLeaderAndIsrDoesNotBlockMetadataUpdates() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, now -> leads(now, "t", 0));
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, current -> leads(current, "t", 0));
     delete("/controller");
-    assertEquals(ErrorCode.NONE, host.nextResult());
-    assertEquals(ErrorCode.STALE_CONTROLLER_EPOCH, host.nextResult());
-    assertEquals(ErrorCode.NONE, createTopic(member, "u", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, now -> leads(now, "t", 0) && leads(now, "u", 0));
+    assertEquals(ErrorCode.NONE, stateChangeApplier.nextResult());
+    assertEquals(ErrorCode.STALE_CONTROLLER_EPOCH, stateChangeApplier.nextResult());
+    assertEquals(ErrorCode.NONE, createTopic(broker, "u", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "u", 0));
   }
 
   @Test
   void recoversFromSessionExpiryDuringLeaderAndIsr() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    host.hold();
+    BrokerLifecycle broker = joinedBroker("");
+    stateChangeApplier.hold();
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .topicAdmin()
         .createTopic("t", new TreeMap<>(Map.of(0, List.of(3))), Map.of(), created::complete);
-    host.nextLeaderAndIsr();
-    long before = member.controllerClient().brokerEpoch();
+    stateChangeApplier.nextLeaderAndIsr();
+    long oldBrokerEpoch = broker.controllerClient().brokerEpoch();
     zookeeper.expire(owner("/brokers/ids/3"));
     // The re-elected controller resends the partition state, so two LeaderAndIsr requests are now
     // pending.
-    host.nextLeaderAndIsr();
-    host.release();
+    stateChangeApplier.nextLeaderAndIsr();
+    stateChangeApplier.release();
     awaitImage(
-        member,
-        now ->
-            leads(now, "t", 0)
-                && now.broker(BROKER) != null
-                && requireNonNull(now.broker(BROKER)).epoch() != before);
+        broker,
+        current ->
+            leads(current, "t", 0)
+                && current.broker(BROKER) != null
+                && requireNonNull(current.broker(BROKER)).epoch() != oldBrokerEpoch);
     assertEquals(ErrorCode.NONE, created.get(10, TimeUnit.SECONDS));
   }
 
   @Test
   void recoversFromSessionExpiryWithWritesInFlight() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
     for (int partition = 0; partition < 200; partition++) {
       replicas.put(partition, List.of(BROKER));
     }
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
     long session = owner("/brokers/ids/3");
-    long before = member.controllerClient().brokerEpoch();
-    member.zkStores().topicAdmin().createTopic("t", replicas, Map.of(), created::complete);
+    long oldBrokerEpoch = broker.controllerClient().brokerEpoch();
+    broker.zkStores().topicAdmin().createTopic("t", replicas, Map.of(), created::complete);
     zookeeper.expire(session);
     ErrorCode result = created.get(10, TimeUnit.SECONDS);
     awaitImage(
-        member,
-        now -> now.broker(BROKER) != null && requireNonNull(now.broker(BROKER)).epoch() != before);
+        broker,
+        current ->
+            current.broker(BROKER) != null
+                && requireNonNull(current.broker(BROKER)).epoch() != oldBrokerEpoch);
     assertEquals(
-        ErrorCode.NONE, createTopic(member, "after", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, now -> leads(now, "after", 0));
+        ErrorCode.NONE, createTopic(broker, "after", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, current -> leads(current, "after", 0));
     if (result == ErrorCode.NONE || exists("/brokers/topics/t") == KeeperError.OK) {
-      awaitImage(member, now -> leads(now, "t", 0) && leads(now, "t", 199));
+      awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "t", 199));
     }
   }
 
   @Test
   void survivesLostConnections() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     for (int i = 0; i < 10; i++) {
       zookeeper.dropConnections();
       String topic = "t" + i;
       assertEquals(
-          ErrorCode.NONE, createTopic(member, topic, new TreeMap<>(Map.of(0, List.of(3)))));
+          ErrorCode.NONE, createTopic(broker, topic, new TreeMap<>(Map.of(0, List.of(3)))));
       zookeeper.dropConnections();
-      awaitImage(member, now -> leads(now, topic, 0));
+      awaitImage(broker, current -> leads(current, topic, 0));
     }
   }
 }

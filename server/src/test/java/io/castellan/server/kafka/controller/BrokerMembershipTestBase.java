@@ -65,17 +65,17 @@ public abstract class BrokerMembershipTestBase {
   public final Lane toolLane =
       new Lane("tool", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
   public final NettyTransport transport = NettyTransport.open("test-io", 1);
-  public final List<BrokerLifecycle> members = new ArrayList<>();
-  public final RecordingPartitionHost host = new RecordingPartitionHost();
+  public final List<BrokerLifecycle> lifecycles = new ArrayList<>();
+  public final RecordingStateChangeApplier stateChangeApplier = new RecordingStateChangeApplier();
   public EmbeddedApacheZooKeeper zookeeper;
-  public ZkClient tool;
+  public ZkClient toolClient;
 
   @BeforeEach
   void start(@TempDir Path zkDir) throws Exception {
     lane.start();
     toolLane.start();
     zookeeper = new EmbeddedApacheZooKeeper(zkDir);
-    tool =
+    toolClient =
         ZkClient.start(
             ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
             new ZkClientSettings("", 5000),
@@ -85,35 +85,35 @@ public abstract class BrokerMembershipTestBase {
 
   @AfterEach
   void stop() {
-    members.forEach(BrokerLifecycle::close);
-    tool.close();
+    lifecycles.forEach(BrokerLifecycle::close);
+    toolClient.close();
     zookeeper.close();
     lane.close();
     toolLane.close();
     transport.close();
   }
 
-  public BrokerLifecycle joinedMember(String chroot) throws Exception {
-    BrokerLifecycle member = newMember(chroot);
-    member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    member.join(host, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
-    return member;
+  public BrokerLifecycle joinedBroker(String chroot) throws Exception {
+    BrokerLifecycle broker = newBroker(chroot);
+    broker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    broker.join(stateChangeApplier, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
+    return broker;
   }
 
-  public BrokerLifecycle newMember(String chroot) {
-    return newMember(settings(chroot), members.isEmpty() ? dir.resolve("session") : null);
+  public BrokerLifecycle newBroker(String chroot) {
+    return newBroker(settings(chroot), lifecycles.isEmpty() ? dir.resolve("session") : null);
   }
 
-  public BrokerLifecycle newMember(BrokerMembershipConfig settings, @Nullable Path sessionFile) {
-    BrokerLifecycle member =
+  public BrokerLifecycle newBroker(BrokerMembershipConfig settings, @Nullable Path sessionFile) {
+    BrokerLifecycle broker =
         BrokerLifecycle.connect(
             settings,
             ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             lane,
             sessionFile);
-    members.add(member);
-    return member;
+    lifecycles.add(broker);
+    return broker;
   }
 
   public BrokerMembershipConfig settings(String chroot) {
@@ -130,10 +130,10 @@ public abstract class BrokerMembershipTestBase {
   }
 
   public static ErrorCode createTopic(
-      BrokerLifecycle member, String topic, SortedMap<Integer, List<Integer>> replicas)
+      BrokerLifecycle broker, String topic, SortedMap<Integer, List<Integer>> replicas)
       throws Exception {
     CompletableFuture<ErrorCode> created = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .topicAdmin()
         .createTopic(topic, replicas, Map.of("a", "b"), created::complete);
@@ -142,15 +142,15 @@ public abstract class BrokerMembershipTestBase {
 
   /** Reads an entity's config from ZooKeeper. */
   public static ZkEntityConfigAdmin.VersionedConfig readConfig(
-      BrokerLifecycle member, String entityPath) throws Exception {
+      BrokerLifecycle broker, String entityPath) throws Exception {
     CompletableFuture<ZkEntityConfigAdmin.VersionedConfig> read = new CompletableFuture<>();
-    member.zkStores().entityAdmin().read(entityPath, (error, stored) -> read.complete(stored));
+    broker.zkStores().entityAdmin().read(entityPath, (error, stored) -> read.complete(stored));
     return read.get(10, TimeUnit.SECONDS);
   }
 
   public static void setConfig(
-      BrokerLifecycle member, String entityPath, Map<String, String> settings) throws Exception {
-    assertEquals("NONE", replace(member, entityPath, readConfig(member, entityPath), settings));
+      BrokerLifecycle broker, String entityPath, Map<String, String> settings) throws Exception {
+    assertEquals("NONE", replace(broker, entityPath, readConfig(broker, entityPath), settings));
   }
 
   /**
@@ -158,13 +158,13 @@ public abstract class BrokerMembershipTestBase {
    * conflict.
    */
   public static String replace(
-      BrokerLifecycle member,
+      BrokerLifecycle broker,
       String entityPath,
       ZkEntityConfigAdmin.VersionedConfig expected,
       Map<String, String> settings)
       throws Exception {
     CompletableFuture<String> done = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .entityAdmin()
         .replace(
@@ -176,10 +176,10 @@ public abstract class BrokerMembershipTestBase {
     return done.get(10, TimeUnit.SECONDS);
   }
 
-  public static ClusterImage awaitImage(BrokerLifecycle member, Predicate<ClusterImage> condition)
+  public static ClusterImage awaitImage(BrokerLifecycle broker, Predicate<ClusterImage> condition)
       throws Exception {
     CompletableFuture<ClusterImage> result = new CompletableFuture<>();
-    member
+    broker
         .metadataCache()
         .awaitImage(
             condition,
@@ -187,29 +187,29 @@ public abstract class BrokerMembershipTestBase {
             result::complete,
             () ->
                 result.completeExceptionally(
-                    new AssertionError(member.metadataCache().image().topics())));
+                    new AssertionError(broker.metadataCache().image().topics())));
     return result.get(15, TimeUnit.SECONDS);
   }
 
   public static boolean leads(ClusterImage image, String topic, int partition) {
-    PartitionImage known = image.partition(topic, partition);
-    return known != null && known.leader() == BROKER;
+    PartitionImage partitionImage = image.partition(topic, partition);
+    return partitionImage != null && partitionImage.leader() == BROKER;
   }
 
   static List<Integer> isr(ClusterImage image, String topic, int partition) {
-    PartitionImage known = image.partition(topic, partition);
-    return known == null ? List.of() : known.isr();
+    PartitionImage partitionImage = image.partition(topic, partition);
+    return partitionImage == null ? List.of() : partitionImage.isr();
   }
 
   public void delete(String path) throws Exception {
     CompletableFuture<KeeperError> deleted = new CompletableFuture<>();
-    tool.delete(path, -1, result -> deleted.complete(result.error()));
+    toolClient.delete(path, -1, result -> deleted.complete(result.error()));
     assertEquals(KeeperError.OK, deleted.get(10, TimeUnit.SECONDS), path);
   }
 
   public String read(String path) throws Exception {
     CompletableFuture<String> text = new CompletableFuture<>();
-    tool.getData(
+    toolClient.getData(
         path,
         false,
         result ->
@@ -219,13 +219,13 @@ public abstract class BrokerMembershipTestBase {
 
   public long owner(String path) throws Exception {
     CompletableFuture<Long> owner = new CompletableFuture<>();
-    tool.exists(path, false, result -> owner.complete(result.get().stat().ephemeralOwner()));
+    toolClient.exists(path, false, result -> owner.complete(result.get().stat().ephemeralOwner()));
     return owner.get(10, TimeUnit.SECONDS);
   }
 
   public KeeperError exists(String path) throws Exception {
     CompletableFuture<KeeperError> error = new CompletableFuture<>();
-    tool.exists(path, false, result -> error.complete(result.error()));
+    toolClient.exists(path, false, result -> error.complete(result.error()));
     return error.get(10, TimeUnit.SECONDS);
   }
 
@@ -239,14 +239,14 @@ public abstract class BrokerMembershipTestBase {
   public void put(String path, @Nullable String text) throws Exception {
     CompletableFuture<KeeperError> done = new CompletableFuture<>();
     byte[] data = text == null ? null : bytes(text);
-    tool.create(
+    toolClient.create(
         path,
         data,
         Acl.OPEN,
         CreateMode.PERSISTENT,
         created -> {
           if (created.error() == KeeperError.NODE_EXISTS) {
-            tool.setData(path, data, -1, result -> done.complete(result.error()));
+            toolClient.setData(path, data, -1, result -> done.complete(result.error()));
           } else {
             done.complete(created.error());
           }
@@ -256,7 +256,7 @@ public abstract class BrokerMembershipTestBase {
 
   public void createSequential(String path, String text) throws Exception {
     CompletableFuture<KeeperError> done = new CompletableFuture<>();
-    tool.create(
+    toolClient.create(
         path,
         bytes(text),
         Acl.OPEN,
@@ -273,7 +273,7 @@ public abstract class BrokerMembershipTestBase {
    * Records controller requests and completes them asynchronously. Like real replicas, it rejects a
    * leader epoch that is not newer as stale.
    */
-  public static final class RecordingPartitionHost implements ReplicaStateChangeApplier {
+  public static final class RecordingStateChangeApplier implements ReplicaStateChangeApplier {
     private final BlockingQueue<LeaderAndIsrState> received = new LinkedBlockingQueue<>();
     private final BlockingQueue<ErrorCode> results = new LinkedBlockingQueue<>();
     public final BlockingQueue<String> stopped = new LinkedBlockingQueue<>();
@@ -300,10 +300,10 @@ public abstract class BrokerMembershipTestBase {
 
     @Override
     public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState leaderAndIsr) {
-      Integer known = epochs.get(leaderAndIsr.topicPartition());
+      Integer currentEpoch = epochs.get(leaderAndIsr.topicPartition());
       epochs.merge(leaderAndIsr.topicPartition(), leaderAndIsr.leaderEpoch(), Math::max);
       ErrorCode result =
-          known != null && leaderAndIsr.leaderEpoch() <= known
+          currentEpoch != null && leaderAndIsr.leaderEpoch() <= currentEpoch
               ? ErrorCode.STALE_CONTROLLER_EPOCH
               : ErrorCode.NONE;
       received.add(leaderAndIsr);

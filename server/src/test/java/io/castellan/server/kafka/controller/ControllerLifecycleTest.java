@@ -26,7 +26,7 @@ final class ControllerLifecycleTest extends BrokerMembershipTestBase {
   @Test
   void fencedWriteFromEarlierEpochDoesNotCauseResignation() throws Exception {
     put("/controller_epoch", "2");
-    BlockingQueue<String> fenced = new LinkedBlockingQueue<>();
+    BlockingQueue<String> events = new LinkedBlockingQueue<>();
     try (ZkClient client =
         ZkClient.start(
             ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
@@ -34,36 +34,37 @@ final class ControllerLifecycleTest extends BrokerMembershipTestBase {
             lane,
             new NoOpSessionListener())) {
       RetryingZkClient znodes = new RetryingZkClient(client, new BrokerZnodeAclPolicy(false));
-      lane.execute(() -> elect(newLifecycle(znodes, fenced), fenced));
-      assertEquals("current epoch write succeeded", fenced.poll(60, TimeUnit.SECONDS));
-      assertEquals("resigns", fenced.poll(60, TimeUnit.SECONDS));
+      lane.execute(() -> elect(newLifecycle(znodes, events), events));
+      assertEquals("current epoch write succeeded", events.poll(60, TimeUnit.SECONDS));
+      assertEquals("resigns", events.poll(60, TimeUnit.SECONDS));
     }
   }
 
-  private static void elect(ControllerLifecycle lifecycle, BlockingQueue<String> fenced) {
+  private static void elect(ControllerLifecycle lifecycle, BlockingQueue<String> events) {
     int staleEpochVersion = 9;
     lifecycle.onElected(1, staleEpochVersion);
     FencedZkWriter firstEpochWriter = lifecycle.fencedWriter(1, staleEpochVersion);
     lifecycle.onElected(2, 0);
-    firstEpochWriter.write(List.of(), unfenced -> fenced.add("not fenced"));
+    firstEpochWriter.write(List.of(), result -> events.add("not fenced"));
     lifecycle
         .fencedWriter(2, 0)
-        .write(List.of(), unfenced -> fenced.add("current epoch write succeeded"));
+        .write(List.of(), result -> events.add("current epoch write succeeded"));
     lifecycle
         .fencedWriter(2, staleEpochVersion)
-        .write(List.of(), unfenced -> fenced.add("not fenced"));
+        .write(List.of(), result -> events.add("not fenced"));
   }
 
-  private ControllerLifecycle newLifecycle(RetryingZkClient znodes, BlockingQueue<String> fenced) {
+  private ControllerLifecycle newLifecycle(RetryingZkClient znodes, BlockingQueue<String> events) {
     BrokerMembershipConfig settings = settings("");
     return new ControllerLifecycle(
         settings,
         settings.format(),
         znodes,
-        new LocalBrokerChannel(BROKER, host, () -> ClusterImage.empty("c"), delta -> {}, lane),
+        new LocalBrokerChannel(
+            BROKER, stateChangeApplier, () -> ClusterImage.empty("c"), delta -> {}, lane),
         new PartitionReplicationStats(),
         new InterBrokerClientFactory(transport, Codecs.interpreted()),
         lane,
-        () -> fenced.add("resigns"));
+        () -> events.add("resigns"));
   }
 }

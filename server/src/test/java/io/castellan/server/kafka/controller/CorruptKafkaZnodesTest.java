@@ -28,17 +28,17 @@ import org.junit.jupiter.api.Test;
 final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
   @Test
   void deniesAccessWhenAclZnodeIsCorrupt() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/kafka-acl", null);
     put("/kafka-acl/Topic", null);
     put(
         "/kafka-acl/Topic/t",
         "{\"version\":1,\"acls\":[{\"principal\":\"User:eve\",\"permissionType\":\"Deny\","
             + "\"host\":\"*\",\"operation\":\"Unheard\"}]}");
-    member.zkStores().aclStore().loadAndWatch().get(10, TimeUnit.SECONDS);
+    broker.zkStores().aclStore().loadAndWatch().get(10, TimeUnit.SECONDS);
     assertEquals(
         KafkaAclSnapshot.Decision.DENIED,
-        member
+        broker
             .zkStores()
             .aclStore()
             .snapshot()
@@ -49,7 +49,7 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
   void corruptClusterIdFailsStartupWithPathInMessage() throws Exception {
     put("/cluster", null);
     put("/cluster/id", "{");
-    CompletableFuture<?> start = newMember("").resolveIdentity(OptionalInt.empty());
+    CompletableFuture<?> start = newBroker("").resolveIdentity(OptionalInt.empty());
     ExecutionException failed =
         assertThrows(ExecutionException.class, () -> start.get(10, TimeUnit.SECONDS));
     assertTrue(String.valueOf(failed.getMessage()).contains("/cluster/id"), failed::toString);
@@ -58,27 +58,27 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
   @Test
   void corruptFeatureZnodeDoesNotPreventJoining() throws Exception {
     put("/feature", "{");
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
   }
 
   @Test
   void corruptPartitionStateBlocksNeitherShutdownNorDeletion() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
     put("/brokers/topics/t/partitions/1", null);
     put("/brokers/topics/t/partitions/1/state", "{");
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .topicAdmin()
         .addPartitions("t", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
     assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
 
     CompletableFuture<Object> stillLed = new CompletableFuture<>();
-    member
+    broker
         .controllerClient()
         .withController(
             controllerApi ->
@@ -87,58 +87,58 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     assertEquals("{", read("/brokers/topics/t/partitions/1/state"));
 
     CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
-    member.zkStores().topicAdmin().requestDeletion("t", deleted::complete);
+    broker.zkStores().topicAdmin().requestDeletion("t", deleted::complete);
     assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
     awaitExistsResult("/brokers/topics/t", KeeperError.NO_NODE);
   }
 
   @Test
   void corruptTopicDoesNotBlockLeaderElectionOfOthers() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/brokers/topics/bad", "{");
     put("/brokers/topics/nowhere", "{\"version\":1,\"partitions\":{\"0\":[]}}");
     put("/config/topics/good", "[]");
     put("/brokers/ids/x", "{}");
-    assertEquals(ErrorCode.NONE, createTopic(member, "good", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "good", 0));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "good", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "good", 0));
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .topicAdmin()
         .addPartitions("bad", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
     assertEquals(ErrorCode.UNKNOWN_SERVER_ERROR, grown.get(10, TimeUnit.SECONDS));
     CompletableFuture<@Nullable List<Map<String, BrokerZnode.FeatureRange>>> features =
         new CompletableFuture<>();
-    member.zkStores().featureAdmin().readSupportedFeatures(features::complete);
+    broker.zkStores().featureAdmin().readSupportedFeatures(features::complete);
     assertTrue(requireNonNull(features.get(10, TimeUnit.SECONDS)).contains(Map.of()));
     delete("/controller");
-    awaitImage(member, current -> leads(current, "good", 0));
-    assertEquals(ErrorCode.NONE, createTopic(member, "more", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "more", 0));
+    awaitImage(broker, image -> leads(image, "good", 0));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "more", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "more", 0));
   }
 
   @Test
   void corruptTopicIsRemovedFromImageWhenItsZnodeIsDeleted() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
     put("/brokers/topics/t", "{");
     delete("/controller");
     awaitContent("/controller_epoch", "2");
-    assertEquals(ErrorCode.NONE, createTopic(member, "more", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "more", 0) && current.topic("t") != null);
+    assertEquals(ErrorCode.NONE, createTopic(broker, "more", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "more", 0) && image.topic("t") != null);
     for (String suffix : List.of("/partitions/0/state", "/partitions/0", "/partitions", "")) {
       delete("/brokers/topics/t" + suffix);
     }
-    awaitImage(member, current -> current.topic("t") == null);
+    awaitImage(broker, image -> image.topic("t") == null);
   }
 
   @Test
   void allocatesNoProducerIdsFromCorruptBlockZnode() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/latest_producer_id_block", "nonsense");
     CompletableFuture<@Nullable ProducerIdBlock> block = new CompletableFuture<>();
-    member.controllerClient().producerIdBlocks().reserve(block::complete);
+    broker.controllerClient().producerIdBlocks().reserve(block::complete);
     assertNull(block.get(10, TimeUnit.SECONDS));
   }
 
@@ -148,7 +148,7 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
    */
   @Test
   void deletesCorruptReassignmentAndElectionZnodes() throws Exception {
-    joinedMember("");
+    joinedBroker("");
     for (String corrupt : List.of("{", "", "{\"version\":1,\"partitions\":[]}")) {
       for (String path :
           List.of("/admin/reassign_partitions", "/admin/preferred_replica_election")) {
@@ -160,10 +160,10 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
 
   @Test
   void corruptNotificationsDoNotBlockValidOnes() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
-    host.nextLeaderAndIsr();
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
+    stateChangeApplier.nextLeaderAndIsr();
     createSequential("/log_dir_event_notification/log_dir_event_", "{");
     createSequential(
         "/log_dir_event_notification/log_dir_event_", "{\"version\":1,\"broker\":3,\"event\":1}");
@@ -171,51 +171,52 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     awaitExistsResult("/log_dir_event_notification/log_dir_event_0000000000", KeeperError.NO_NODE);
     awaitExistsResult("/log_dir_event_notification/log_dir_event_0000000001", KeeperError.NO_NODE);
     awaitExistsResult("/isr_change_notification/isr_change_0000000000", KeeperError.NO_NODE);
-    host.nextLeaderAndIsr(); // The valid event makes the controller resend LeaderAndIsr.
+    stateChangeApplier
+        .nextLeaderAndIsr(); // The valid event makes the controller resend LeaderAndIsr.
   }
 
   @Test
   void electsNewControllerWhenControllerZnodeIsCorrupt() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/controller", "{");
     awaitContent("/controller_epoch", "2");
     assertTrue(read("/controller").contains("\"brokerid\":3"));
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
   }
 
   @Test
   void electsControllerOnceCorruptEpochZnodeIsFixed() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/controller_epoch", "x");
     delete("/controller");
-    awaitResignation(member);
+    awaitResignation(broker);
     assertEquals(KeeperError.NO_NODE, exists("/controller"));
     put("/controller_epoch", "7");
     awaitContent("/controller_epoch", "8");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
   }
 
   /** Brokers would reject a controller whose epoch restarted from 0. */
   @Test
   void continuesControllerEpochAfterEpochZnodeIsDeleted() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     delete("/controller");
     awaitContent("/controller_epoch", "2");
     delete("/controller_epoch");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
     awaitContent("/controller_epoch", "3");
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":3"));
   }
 
-  private static void awaitResignation(BrokerLifecycle member) throws Exception {
+  private static void awaitResignation(BrokerLifecycle broker) throws Exception {
     boolean resigned = false;
     for (long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10); !resigned; ) {
       assertTrue(System.nanoTime() < deadline, "the broker did not resign as controller");
       CompletableFuture<Boolean> isResigned = new CompletableFuture<>();
-      member
+      broker
           .controllerClient()
           .withController(controllerApi -> isResigned.complete(controllerApi == null));
       resigned = isResigned.get(10, TimeUnit.SECONDS);

@@ -37,8 +37,8 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
   private final NettyTransport transport = NettyTransport.open("test-io", 1);
   private final EmbeddedApacheZooKeeper zookeeper;
   private final BrokerConfig config;
-  private final BrokerLifecycle member;
-  private final ReplicaStateChangeApplier host = new NoOpPartitionHost();
+  private final BrokerLifecycle lifecycle;
+  private final ReplicaStateChangeApplier stateChangeApplier = new NoOpStateChangeApplier();
 
   public RegisteredBrokerFixture(Path dir, Map<String, String> properties) throws Exception {
     lane.start();
@@ -47,29 +47,29 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
     all.put("broker.id", "0");
     all.put("zookeeper.connect", "127.0.0.1:" + zookeeper.address().getPort());
     config = BrokerConfig.of(all);
-    member =
+    lifecycle =
         BrokerLifecycle.connect(
             BrokerMembershipConfig.of(config),
             ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             lane,
             null);
-    member.resolveIdentity(OptionalInt.empty()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    member
+    lifecycle.resolveIdentity(OptionalInt.empty()).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    lifecycle
         .join(
-            host,
+            stateChangeApplier,
             () -> List.of(new BrokerEndpoint("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 9092)),
             () -> false)
         .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  public BrokerLifecycle member() {
-    return member;
+  public BrokerLifecycle lifecycle() {
+    return lifecycle;
   }
 
   /** Returns the stub for the broker's replicas. */
-  public ReplicaStateChangeApplier host() {
-    return host;
+  public ReplicaStateChangeApplier stateChangeApplier() {
+    return stateChangeApplier;
   }
 
   public BrokerConfig config() {
@@ -79,7 +79,7 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
   /** Waits for a cluster image that satisfies the condition. */
   public ClusterImage awaitImage(Predicate<ClusterImage> condition) throws Exception {
     CompletableFuture<ClusterImage> result = new CompletableFuture<>();
-    member
+    lifecycle
         .metadataCache()
         .awaitImage(
             condition,
@@ -87,20 +87,20 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
             result::complete,
             () ->
                 result.completeExceptionally(
-                    new AssertionError(member.metadataCache().image().topics())));
+                    new AssertionError(lifecycle.metadataCache().image().topics())));
     return result.get(2 * TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
   public void close() {
-    member.close();
+    lifecycle.close();
     zookeeper.close();
     lane.close();
     transport.close();
   }
 
   /** Completes every request successfully without doing anything. */
-  private static final class NoOpPartitionHost implements ReplicaStateChangeApplier {
+  private static final class NoOpStateChangeApplier implements ReplicaStateChangeApplier {
     @Override
     public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState leaderAndIsr) {
       return CompletableFuture.completedStage(ErrorCode.NONE);

@@ -19,16 +19,16 @@ class StalledControllerOperationLoggerTest {
                 StalledControllerOperation.Kind.NO_LEADER,
                 Set.of(1001),
                 IntStream.range(0, 10_000).mapToObj(i -> new TopicPartition("t", i)).toList()));
-    StalledControllerOperationLogger reporter = new StalledControllerOperationLogger();
+    StalledControllerOperationLogger stallLogger = new StalledControllerOperationLogger();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
-      reporter.report(List.of(), Set.of(1002), 0);
-      reporter.report(stalls, Set.of(1002), 1);
-      reporter.report(stalls, Set.of(1002), StalledControllerOperationLogger.REPEAT_MS);
+      stallLogger.report(List.of(), Set.of(1002), 0);
+      stallLogger.report(stalls, Set.of(1002), 1);
+      stallLogger.report(stalls, Set.of(1002), StalledControllerOperationLogger.REPEAT_MS);
       lines.assertOne(
           "WARN Partitions have no leader",
           "waitingFor=[1001] liveBrokers=[1002] count=10000 partitions=[t-0, ");
-      reporter.report(stalls, Set.of(1002), StalledControllerOperationLogger.REPEAT_MS + 1);
-      reporter.report(List.of(), Set.of(1002), StalledControllerOperationLogger.REPEAT_MS + 2);
+      stallLogger.report(stalls, Set.of(1002), StalledControllerOperationLogger.REPEAT_MS + 1);
+      stallLogger.report(List.of(), Set.of(1002), StalledControllerOperationLogger.REPEAT_MS + 2);
       assertEquals(2, lines.containing("WARN").size());
       lines.assertOne("INFO All leader elections, reassignments and topic deletions");
     }

@@ -194,10 +194,10 @@ class CoordinatorCheckpointStoreTest {
   @Test
   void skipsUpdatesUntilEnoughRecordsWereAppendedForCheckpoint() {
     append(1, "a", "1");
-    long minSpared = 2L * CoordinatorCheckpointStore.RECORDS_PER_ROUND;
+    long minRecordsSaved = 2L * CoordinatorCheckpointStore.RECORDS_PER_ROUND;
     try (CoordinatorCheckpointStore checkpoints =
         new CoordinatorCheckpointStore(
-            "topic", directory.resolve("checkpoints"), log, Runnable::run, minSpared)) {
+            "topic", directory.resolve("checkpoints"), log, Runnable::run, minRecordsSaved)) {
       checkpoints.onRound(PARTITION);
       assertEquals(0, log.readFrom);
       log.readFrom = -1;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class CoordinatorLeadershipListenerTest {
   private static final TopicPartition PARTITION = new TopicPartition("internal", 0);
   private static final int BROKER = 1;
-  private static final int OTHER = 2;
+  private static final int OTHER_BROKER = 2;
 
   private final LaneGroup lanes =
       new LaneGroup(
@@ -66,19 +66,19 @@ class CoordinatorLeadershipListenerTest {
 
   @Test
   void followerReturnsNotCoordinator() {
-    assertEquals(ErrorCode.NOT_COORDINATOR, applyLeaderAndIsr(OTHER, 6));
+    assertEquals(ErrorCode.NOT_COORDINATOR, applyLeaderAndIsr(OTHER_BROKER, 6));
   }
 
   @Test
   void ignoresLeaderAndIsrFromStaleController() {
     host.outcome = ErrorCode.STALE_CONTROLLER_EPOCH;
-    assertEquals(ErrorCode.NONE, applyLeaderAndIsr(OTHER, 4));
+    assertEquals(ErrorCode.NONE, applyLeaderAndIsr(OTHER_BROKER, 4));
   }
 
   @Test
   void resignsOnStorageErrorUntilElectedAgain() {
     host.outcome = ErrorCode.KAFKA_STORAGE_ERROR;
-    assertEquals(ErrorCode.NOT_COORDINATOR, applyLeaderAndIsr(OTHER, 6));
+    assertEquals(ErrorCode.NOT_COORDINATOR, applyLeaderAndIsr(OTHER_BROKER, 6));
     host.outcome = ErrorCode.NONE;
     assertEquals(ErrorCode.NONE, applyLeaderAndIsr(BROKER, 6));
   }
@@ -97,8 +97,8 @@ class CoordinatorLeadershipListenerTest {
             new Uuid(1, 2),
             leader,
             epoch,
-            List.of(BROKER, OTHER),
-            List.of(BROKER, OTHER),
+            List.of(BROKER, OTHER_BROKER),
+            List.of(BROKER, OTHER_BROKER),
             0,
             false,
             Map.of()));
@@ -124,7 +124,7 @@ class CoordinatorLeadershipListenerTest {
     ErrorCode outcome = ErrorCode.NONE;
 
     @Override
-    public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState decision) {
+    public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState state) {
       return CompletableFuture.completedFuture(outcome);
     }
 

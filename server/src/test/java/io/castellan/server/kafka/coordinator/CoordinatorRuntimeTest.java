@@ -55,14 +55,14 @@ class CoordinatorRuntimeTest {
           new CoordinatorShardLoader<>(
               "topic",
               loads::add,
-              this::makeShard,
+              this::createShard,
               log,
               new CoordinatorCheckpointStore(
                   "topic", directory.resolve("none"), log, Runnable::run)),
           Compression.NONE);
   private final List<String> results = new ArrayList<>();
 
-  private FakeShard makeShard() {
+  private FakeShard createShard() {
     FakeShard shard = new FakeShard();
     shards.add(shard);
     return shard;
@@ -476,10 +476,10 @@ class CoordinatorRuntimeTest {
   void discardsLoadSupersededByNewerEpoch() {
     runtime.onElection(3, 0);
     drain();
-    Runnable slow = loads.poll();
+    Runnable supersededLoad = loads.poll();
     runtime.onResignation(3, 1);
     lead(3, 2);
-    slow.run();
+    supersededLoad.run();
     drain();
     runtime.onElection(3, 1);
     drain();
@@ -516,8 +516,8 @@ class CoordinatorRuntimeTest {
     assertNull(loads.poll());
   }
 
-  private void awaitNextLoad(long pauseMs) {
-    clock.advanceMs(pauseMs - 1);
+  private void awaitNextLoad(long backoffMs) {
+    clock.advanceMs(backoffMs - 1);
     drain();
     assertNull(loads.peek());
     clock.advanceMs(1);

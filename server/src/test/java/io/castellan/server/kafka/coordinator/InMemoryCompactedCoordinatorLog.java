@@ -56,12 +56,12 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
       int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted) {
     ErrorCode outcome = nextAppendError;
     nextAppendError = ErrorCode.NONE;
-    long first = outcome == ErrorCode.NONE ? nextOffset : -1;
+    long baseOffset = outcome == ErrorCode.NONE ? nextOffset : -1;
     if (outcome == ErrorCode.NONE) {
       store(batch);
     }
     batch.release();
-    unacknowledged.add(() -> whenCommitted.accept(outcome, first));
+    unacknowledged.add(() -> whenCommitted.accept(outcome, baseOffset));
   }
 
   private void store(ByteBuf batches) {
@@ -133,19 +133,20 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
         }
       }
     }
-    Map<Bytes, Long> last = new HashMap<>();
+    Map<Bytes, Long> latestOffsets = new HashMap<>();
     long end = stableOffset;
     entries.removeIf(entry -> aborted.contains(entry.offset) && entry.offset < end);
     for (Entry entry : entries) {
       if (entry.markerType == null && entry.offset < end) {
-        last.put(entry.key, entry.offset);
+        latestOffsets.put(entry.key, entry.offset);
       }
     }
     entries.removeIf(
         entry ->
             entry.markerType == null
                 && entry.offset < end
-                && (entry.value == null || last.getOrDefault(entry.key, -1L) != entry.offset));
+                && (entry.value == null
+                    || latestOffsets.getOrDefault(entry.key, -1L) != entry.offset));
   }
 
   /** Loads the log into an empty shard. */

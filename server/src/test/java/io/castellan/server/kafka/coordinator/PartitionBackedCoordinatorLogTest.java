@@ -39,7 +39,7 @@ class PartitionBackedCoordinatorLogTest {
     log =
         new PartitionBackedCoordinatorLog(
             PARTITION.topic(),
-            partitions.replicaManager.table(),
+            partitions.replicaManager.registry(),
             PartitionAppendRequest.ACKS_ALL,
             1000,
             1);

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 class GroupCoordinatorShardTest {
   private static final long RETENTION_MS = 1_000;
   private static final long CHECK_MS = 150;
-  private static final GroupCoordinatorOptions SETTINGS =
+  private static final GroupCoordinatorOptions OPTIONS =
       new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, RETENTION_MS);
 
   /** A version 1 consumer subscription: topic t, empty user data, no owned partitions. */
@@ -56,7 +56,7 @@ class GroupCoordinatorShardTest {
   private GroupCoordinatorShard loadShard() {
     GroupCoordinatorShard fresh =
         new GroupCoordinatorShard(
-            new ClassicGroupFactory(SETTINGS, () -> "uuid" + suffix++), CHECK_MS, Map.of());
+            new ClassicGroupFactory(OPTIONS, () -> "uuid" + suffix++), CHECK_MS, Map.of());
     for (CoordinatorRecord record : log) {
       byte[] value = record.value();
       fresh.replay(
@@ -218,7 +218,7 @@ class GroupCoordinatorShardTest {
   void deletionsAreLoggedWithTheirReason() {
     try (LoggerCapture log = new LoggerCapture(GroupDeletionManager.class)) {
       commit("deleted", -1, 7, "");
-      delete("deleted");
+      deleteGroup("deleted");
       commit("emptied", -1, 7, "");
       deleteOffset("emptied", T0);
       commit("idle", -1, 7, "");
@@ -343,11 +343,11 @@ class GroupCoordinatorShardTest {
   void deletedGroupStaysDeletedAfterReload() {
     join("read");
     commit("g", -1, 7, "");
-    assertEquals(ErrorCode.NON_EMPTY_GROUP, delete("read"));
-    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, delete("unknown"));
-    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, delete(""));
+    assertEquals(ErrorCode.NON_EMPTY_GROUP, deleteGroup("read"));
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, deleteGroup("unknown"));
+    assertEquals(ErrorCode.GROUP_ID_NOT_FOUND, deleteGroup(""));
 
-    assertEquals(ErrorCode.NONE, delete("g"));
+    assertEquals(ErrorCode.NONE, deleteGroup("g"));
 
     assertNull(shard.group("g"));
     shard = loadShard();
@@ -380,7 +380,7 @@ class GroupCoordinatorShardTest {
   void keepsGroupWhenTombstoneAppendFails() {
     commit("g", -1, 7, "");
     appendResult = ErrorCode.NOT_ENOUGH_REPLICAS;
-    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, delete("g"));
+    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, deleteGroup("g"));
     assertNotNull(shard.offset("g", T0));
   }
 
@@ -444,11 +444,11 @@ class GroupCoordinatorShardTest {
     assertTrue(shard.hasPendingOffset("g", other));
 
     log.clear();
-    delete("g");
+    deleteGroup("g");
     assertEquals(
         Set.of(
-            OffsetCommitRecordSerde.deletedOffset("g", T0),
-            OffsetCommitRecordSerde.deletedOffset("g", other)),
+            OffsetCommitRecordSerde.offsetTombstone("g", T0),
+            OffsetCommitRecordSerde.offsetTombstone("g", other)),
         Set.copyOf(log));
 
     log.clear();
@@ -457,8 +457,8 @@ class GroupCoordinatorShardTest {
     applyEffects(out);
     assertEquals(
         Set.of(
-            OffsetCommitRecordSerde.deletedOffset("g", other),
-            OffsetCommitRecordSerde.deletedOffset("unborn", other)),
+            OffsetCommitRecordSerde.offsetTombstone("g", other),
+            OffsetCommitRecordSerde.offsetTombstone("unborn", other)),
         Set.copyOf(log));
   }
 
@@ -507,7 +507,7 @@ class GroupCoordinatorShardTest {
     return out;
   }
 
-  private ErrorCode delete(String groupId) {
+  private ErrorCode deleteGroup(String groupId) {
     AtomicReference<ErrorCode> response = new AtomicReference<>();
     CoordinatorEffects out = new CoordinatorEffects();
     shard.deleteGroup(groupId, response::set, nowMs, out);

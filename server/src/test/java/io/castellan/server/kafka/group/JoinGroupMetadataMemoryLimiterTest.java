@@ -23,20 +23,20 @@ import org.junit.jupiter.api.Test;
  * shard holds 60,000 of them.
  */
 class JoinGroupMetadataMemoryLimiterTest {
-  private static final GroupCoordinatorOptions SETTINGS =
+  private static final GroupCoordinatorOptions OPTIONS =
       new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, 60_000);
   private static final int SESSION_MS = 100;
 
   private final JoinGroupMetadataMemoryLimiter budget =
       new JoinGroupMetadataMemoryLimiter(100_000, new AtomicLong()::addAndGet);
-  private final GroupCoordinatorShard first = shard();
-  private final GroupCoordinatorShard second = shard();
+  private final GroupCoordinatorShard firstShard = shard();
+  private final GroupCoordinatorShard secondShard = shard();
   private String largeMemberId = "";
 
   private GroupCoordinatorShard shard() {
     GroupCoordinatorShard shard =
         new GroupCoordinatorShard(
-            new ClassicGroupFactory(SETTINGS, () -> "suffix"),
+            new ClassicGroupFactory(OPTIONS, () -> "suffix"),
             60_000,
             Map.of(),
             GroupMetricsListener.NOOP,
@@ -69,48 +69,48 @@ class JoinGroupMetadataMemoryLimiterTest {
     return results.get(0);
   }
 
-  private ErrorCode joinSecond(int bytes) {
-    return join(second, "b", "", bytes).error();
+  private ErrorCode joinOnSecondShard(int bytes) {
+    return join(secondShard, "b", "", bytes).error();
   }
 
   @BeforeEach
   void fillTheBudget() {
-    ClassicJoinGroupResult joined = join(first, "a", "", 60_000);
+    ClassicJoinGroupResult joined = join(firstShard, "a", "", 60_000);
     assertEquals(ErrorCode.NONE, joined.error());
     largeMemberId = joined.memberId();
-    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, joinSecond(60_000));
+    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, joinOnSecondShard(60_000));
   }
 
   @Test
   void exhaustedBudgetStillAdmitsSmallJoinsAndRejoinsWithoutLargerMetadata() {
-    assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 99_990).error());
-    assertEquals(ErrorCode.NONE, joinSecond(16_000));
-    assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 99_990).error());
+    assertEquals(ErrorCode.NONE, join(firstShard, "a", largeMemberId, 99_990).error());
+    assertEquals(ErrorCode.NONE, joinOnSecondShard(16_000));
+    assertEquals(ErrorCode.NONE, join(firstShard, "a", largeMemberId, 99_990).error());
     assertEquals(
-        ErrorCode.COORDINATOR_NOT_AVAILABLE, join(first, "a", largeMemberId, 100_001).error());
+        ErrorCode.COORDINATOR_NOT_AVAILABLE, join(firstShard, "a", largeMemberId, 100_001).error());
   }
 
   @Test
   void rejoinWithSmallerMetadataFreesBudget() {
-    assertEquals(ErrorCode.NONE, join(first, "a", largeMemberId, 10).error());
-    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+    assertEquals(ErrorCode.NONE, join(firstShard, "a", largeMemberId, 10).error());
+    assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
   void leaveGroupFreesBudget() {
-    first.classic().leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorEffects());
-    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+    firstShard.classic().leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorEffects());
+    assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
   void sessionExpirationFreesBudget() {
-    first.onTime(SESSION_MS + 1, new CoordinatorEffects());
-    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+    firstShard.onTime(SESSION_MS + 1, new CoordinatorEffects());
+    assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
   void unloadingTheShardFreesTheBudget() {
-    first.onUnloaded(0, new CoordinatorEffects());
-    assertEquals(ErrorCode.NONE, joinSecond(60_000));
+    firstShard.onUnloaded(0, new CoordinatorEffects());
+    assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 }

@@ -27,7 +27,7 @@ class OffsetCommitSimulationTest {
   private static final List<TopicPartition> PARTITIONS =
       List.of(new TopicPartition("a", 0), new TopicPartition("a", 1), new TopicPartition("b", 0));
 
-  private final SimulatedOffsetCoordinator offsets = new SimulatedOffsetCoordinator();
+  private final SimulatedOffsetCoordinator coordinator = new SimulatedOffsetCoordinator();
   private final Set<Integer> inTransaction = new HashSet<>();
   private int committed;
 
@@ -41,13 +41,17 @@ class OffsetCommitSimulationTest {
     Random random = new Random(seed);
     for (int step = 1; step <= STEPS; step++) {
       step(random, step);
-      if (offsets.log.isIdle()) {
+      if (coordinator.log.isIdle()) {
         assertEquals(
-            offsets.replayedOffsets(), offsets.currentOffsets(), "seed " + seed + " step " + step);
+            coordinator.replayedOffsets(),
+            coordinator.currentOffsets(),
+            "seed " + seed + " step " + step);
         if (random.nextInt(10) == 0) {
-          offsets.log.compact();
+          coordinator.log.compact();
           assertEquals(
-              offsets.replayedOffsets(), offsets.currentOffsets(), "compacted, seed " + seed);
+              coordinator.replayedOffsets(),
+              coordinator.currentOffsets(),
+              "compacted, seed " + seed);
         }
       }
     }
@@ -59,39 +63,39 @@ class OffsetCommitSimulationTest {
     TopicPartition partition = PARTITIONS.get(random.nextInt(PARTITIONS.size()));
     int producer = random.nextInt(PRODUCERS);
     if (random.nextInt(20) == 0) {
-      offsets.log.nextAppendError = ErrorCode.NOT_ENOUGH_REPLICAS;
+      coordinator.log.nextAppendError = ErrorCode.NOT_ENOUGH_REPLICAS;
     }
     int roll = random.nextInt(100);
     if (roll < 15) {
-      offsets.commit(group, partition, step, null, this::count);
+      coordinator.commit(group, partition, step, null, this::countCommit);
     } else if (roll < 30) {
       inTransaction.add(producer);
-      offsets.commit(
+      coordinator.commit(
           group,
           partition,
           step,
           new CoordinatorEffects.Producer(producer, (short) 0),
-          this::count);
+          this::countCommit);
     } else if (roll < 40) {
       if (inTransaction.remove(producer)) {
-        offsets.endTransaction(producer, random.nextInt(3) > 0);
+        coordinator.endTransaction(producer, random.nextInt(3) > 0);
       }
     } else if (roll < 43) {
-      offsets.submit((shard, now, out) -> shard.deleteGroup(group, error -> {}, now, out));
+      coordinator.submit((shard, now, out) -> shard.deleteGroup(group, error -> {}, now, out));
     } else if (roll < 46) {
-      offsets.submit(
+      coordinator.submit(
           (shard, now, out) ->
               shard.deleteOffsets(group, List.of(partition), error -> {}, now, out));
     } else if (roll < 49) {
-      offsets.submit((shard, now, out) -> shard.onPartitionsDeleted(List.of(partition), out));
+      coordinator.submit((shard, now, out) -> shard.onPartitionsDeleted(List.of(partition), out));
     } else if (roll < 51) {
-      offsets.failOver();
+      coordinator.failOver();
     } else {
-      offsets.acknowledge();
+      coordinator.acknowledge();
     }
   }
 
-  private void count(ErrorCode outcome) {
+  private void countCommit(ErrorCode outcome) {
     committed += outcome == ErrorCode.NONE ? 1 : 0;
   }
 }

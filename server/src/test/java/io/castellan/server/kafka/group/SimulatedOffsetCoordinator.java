@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * over an in-memory log. Holds only empty groups and their offsets.
  */
 public final class SimulatedOffsetCoordinator {
-  private static final GroupCoordinatorOptions SETTINGS =
+  private static final GroupCoordinatorOptions OPTIONS =
       new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000);
 
   /** The in-memory log. Appends are acknowledged only when the test requests it. */
@@ -59,7 +59,7 @@ public final class SimulatedOffsetCoordinator {
 
   private static GroupCoordinatorShard shard() {
     return new GroupCoordinatorShard(
-        new ClassicGroupFactory(SETTINGS, () -> "id"), 1_000_000_000, Map.of());
+        new ClassicGroupFactory(OPTIONS, () -> "id"), 1_000_000_000, Map.of());
   }
 
   private void drain() {
@@ -87,8 +87,8 @@ public final class SimulatedOffsetCoordinator {
     runtime.submit(
         0,
         task,
-        onError -> {
-          throw new AssertionError(onError);
+        error -> {
+          throw new AssertionError(error);
         });
     drain();
   }

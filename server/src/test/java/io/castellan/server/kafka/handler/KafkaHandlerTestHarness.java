@@ -57,7 +57,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
   private final EventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
 
-  private @Nullable RegisteredBrokerFixture joined;
+  private @Nullable RegisteredBrokerFixture brokerFixture;
 
   /**
    * Joins a broker to a cluster and registers its cluster API handlers.
@@ -66,19 +66,19 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
    * @return the fixture of the registered broker, which is closed with this harness
    */
   public RegisteredBrokerFixture join(Path dir, Map<String, String> properties) throws Exception {
-    RegisteredBrokerFixture member = new RegisteredBrokerFixture(dir, properties);
-    joined = member;
-    KafkaApis apis = new KafkaApis(table, member.config(), member.member());
+    RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, properties);
+    brokerFixture = fixture;
+    KafkaApis apis = new KafkaApis(table, fixture.config(), fixture.lifecycle());
     apis.serveMetadata();
     apis.serveAdmin(listeners -> {});
     apis.serveRequestsToController();
-    return member;
+    return fixture;
   }
 
   @Override
   public void close() {
-    if (joined != null) {
-      joined.close();
+    if (brokerFixture != null) {
+      brokerFixture.close();
     }
     loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
   }
@@ -117,20 +117,20 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
 
   /** Fails if the response sets a field that its version lacks. */
   static <R extends Record> void assertEncodable(
-      KafkaApiHandlerBinding<?, R> route, int version, R response) {
+      KafkaApiHandlerBinding<?, R> binding, int version, R response) {
     ByteBuf wire = Unpooled.buffer();
-    Codecs.interpreted().of(route.responseType(), version).write(response, wire);
+    Codecs.interpreted().of(binding.responseType(), version).write(response, wire);
   }
 
   // The handler registered for an API has that API's request and response types.
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   public <Q extends Record, R extends Record> R call(ApiKey api, int version, Q request)
       throws Exception {
-    KafkaApiHandlerBinding<Q, R> route =
-        (KafkaApiHandlerBinding<Q, R>) requireNonNull(table.find(api)).route();
+    KafkaApiHandlerBinding<Q, R> binding =
+        (KafkaApiHandlerBinding<Q, R>) requireNonNull(table.find(api)).binding();
     RequestContext context = context(new RequestHeader(api, (short) version, 1, "test"));
     CompletableFuture<R> future = new CompletableFuture<>();
-    route
+    binding
         .handler()
         .handle(
             context,
@@ -139,7 +139,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
               @Override
               public void send(R response) {
                 responseThread = Thread.currentThread().getName();
-                assertEncodable(route, version, response);
+                assertEncodable(binding, version, response);
                 future.complete(response);
               }
 
@@ -159,7 +159,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
               }
             });
     R response = future.get(60, TimeUnit.SECONDS);
-    assertTrue(encodedSize(route.responseType(), version, response) > 0);
+    assertTrue(encodedSize(binding.responseType(), version, response) > 0);
     return response;
   }
 
@@ -174,8 +174,8 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
         header,
         new KafkaConnectionAuthenticator(caller, null, Clock.SYSTEM),
         new ListenerContext(
-            unlimited.limits(),
-            unlimited.budget(),
+            unlimited.connectionQuotas(),
+            unlimited.produceLimiter(),
             unlimited.partialFrames(),
             unlimited.clients(),
             unlimited.advertisedChecker(),

@@ -17,7 +17,7 @@ class TimeSlicedRegexFilterTest {
   private final Deque<Runnable> tasks = new ArrayDeque<>();
   private final List<String> outcome = new ArrayList<>();
 
-  private TimeSlicedRegexFilter<String> search(String regex) {
+  private TimeSlicedRegexFilter<String> filterFor(String regex) {
     return new TimeSlicedRegexFilter<>(
         tasks::add, requireNonNull(CostLimitedRegex.compile(regex)), Function.identity());
   }
@@ -34,7 +34,7 @@ class TimeSlicedRegexFilterTest {
 
   @Test
   void findsMatchesInOrderOnExecutor() {
-    search("a.*")
+    filterFor("a.*")
         .search(List.of("b", "ab", "ba", "a"), outcome::addAll, () -> outcome.add("given up"));
     assertEquals(List.of(), outcome);
     runAllTasks();
@@ -44,7 +44,7 @@ class TimeSlicedRegexFilterTest {
   @Test
   void expensiveRegexYieldsAndTimesOut() {
     List<String> ids = Collections.nCopies(1_000_000, "a".repeat(200));
-    search("(a{0,30}b?){30}c")
+    filterFor("(a{0,30}b?){30}c")
         .search(ids, found -> outcome.add("found"), () -> outcome.add("given up"));
     assertTrue(runAllTasks() > 10);
     assertEquals(List.of("given up"), outcome);

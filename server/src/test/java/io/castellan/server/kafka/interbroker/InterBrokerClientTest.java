@@ -51,10 +51,10 @@ class InterBrokerClientTest {
     CompletableFuture<Short> first = sendStopReplica(1);
     CompletableFuture<Short> second = sendStopReplica(2);
     try (Socket socket = peer.accept()) {
-      int one = readRequest(socket);
-      int two = readRequest(socket);
-      respond(socket, one, 11);
-      respond(socket, two, 77);
+      int firstCorrelationId = readRequest(socket);
+      int secondCorrelationId = readRequest(socket);
+      respond(socket, firstCorrelationId, 11);
+      respond(socket, secondCorrelationId, 77);
       assertEquals((short) 11, await(first));
       assertEquals((short) 77, await(second));
     }
@@ -96,11 +96,11 @@ class InterBrokerClientTest {
     CompletableFuture<Short> first = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       acceptLogin(socket);
-      int one = readRequest(socket);
+      int firstCorrelationId = readRequest(socket);
       // There is one event loop, so the session timer has fired once this later task has run.
       secured.eventLoops().next().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).get();
       CompletableFuture<Short> second = sendStopReplica(2);
-      respond(socket, one, 11);
+      respond(socket, firstCorrelationId, 11);
       assertEquals((short) 11, await(first));
       assertEquals(-1, socket.getInputStream().read());
       try (Socket next = peer.accept()) {
@@ -114,9 +114,9 @@ class InterBrokerClientTest {
 
   @Test
   void slowLoginDoesNotBlockEventLoopAndReportsItsFailure() throws Exception {
-    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    CompletableFuture<Boolean> loginStarted = new CompletableFuture<>();
     CompletableFuture<String> kdc = new CompletableFuture<>();
-    SaslClientLogin waiting =
+    SaslClientLogin blockingLogin =
         new SaslClientLogin() {
           @Override
           public String mechanism() {
@@ -125,32 +125,33 @@ class InterBrokerClientTest {
 
           @Override
           public ClientExchange newExchange(String host) throws SaslException {
-            begun.complete(true);
+            loginStarted.complete(true);
             throw new SaslException(kdc.join());
           }
         };
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new InterBrokerChannelSecurity(null, waiting, 0, Codecs.interpreted()));
+            new InterBrokerChannelSecurity(null, blockingLogin, 0, Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
     CompletableFuture<Short> response = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
       acceptHandshake(socket);
-      assertTrue(begun.get(10, TimeUnit.SECONDS));
-      boolean free = transport.eventLoops().submit(() -> {}).await(10, TimeUnit.SECONDS);
+      assertTrue(loginStarted.get(10, TimeUnit.SECONDS));
+      boolean eventLoopResponsive =
+          transport.eventLoops().submit(() -> {}).await(10, TimeUnit.SECONDS);
       kdc.complete("KDC is unreachable");
-      assertTrue(free);
+      assertTrue(eventLoopResponsive);
       assertTrue(failureReason(response).contains("KDC is unreachable"), failureReason(response));
     }
   }
 
   /** Accepts a SaslHandshake request with any mechanism. */
   private static void acceptHandshake(Socket socket) throws IOException {
-    int handshake = readRequest(socket, ApiKey.SASL_HANDSHAKE);
+    int correlationId = readRequest(socket, ApiKey.SASL_HANDSHAKE);
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.writeInt(10);
-    out.writeInt(handshake);
+    out.writeInt(correlationId);
     out.writeShort(0);
     out.writeInt(0); // Empty mechanism list.
   }
@@ -159,9 +160,9 @@ class InterBrokerClientTest {
   private static void acceptLogin(Socket socket) throws IOException {
     acceptHandshake(socket);
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
-    int token = readRequest(socket, ApiKey.SASL_AUTHENTICATE);
+    int correlationId = readRequest(socket, ApiKey.SASL_AUTHENTICATE);
     out.writeInt(12);
-    out.writeInt(token);
+    out.writeInt(correlationId);
     out.writeShort(0);
     out.writeShort(-1); // Null error message.
     out.writeInt(0); // Empty token.
@@ -204,10 +205,11 @@ class InterBrokerClientTest {
 
   @Test
   void includesAddressWhenBrokerIsUnreachable() throws Exception {
-    int gone = peer.getLocalPort();
+    int closedPort = peer.getLocalPort();
     peer.close();
     assertTrue(
-        failureReason(sendStopReplica(1)).contains("127.0.0.1:" + gone + ": cannot be reached"));
+        failureReason(sendStopReplica(1))
+            .contains("127.0.0.1:" + closedPort + ": cannot be reached"));
   }
 
   private static InterBrokerClient newClient(

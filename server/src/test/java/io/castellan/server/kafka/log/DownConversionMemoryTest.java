@@ -33,7 +33,7 @@ class DownConversionMemoryTest {
           PartitionLogFixture.batch(Compression.LZ4, PartitionLogFixture.NOW, "0".repeat(8 << 20)));
       long before = liveHeapBytes();
       for (int i = 0; i < 20; i++) {
-        begin(test, 1 << 20, Runnable::run);
+        startDownConversion(test, 1 << 20, Runnable::run);
       }
       long held = liveHeapBytes() - before;
       assertTrue(held < 64 << 20, "bytes held: " + held);
@@ -51,7 +51,7 @@ class DownConversionMemoryTest {
       }
       AtomicInteger chunksConverted = new AtomicInteger();
       for (int i = 0; i < 50; i++) {
-        begin(
+        startDownConversion(
             test,
             maxBytes,
             task -> {
@@ -68,7 +68,7 @@ class DownConversionMemoryTest {
     }
   }
 
-  private void begin(PartitionLogFixture test, int maxBytes, Executor executor) {
+  private void startDownConversion(PartitionLogFixture test, int maxBytes, Executor executor) {
     LogSegmentSlice slice = test.log.view().read(0, maxBytes, FetchIsolation.LOG_END, true).slice();
     assertNotNull(slice);
     DownConvertedLogSlice.Params params =

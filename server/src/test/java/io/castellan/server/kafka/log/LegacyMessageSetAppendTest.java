@@ -48,9 +48,9 @@ class LegacyMessageSetAppendTest {
   })
   void upConvertsMessageSetToOneBatchForEveryCodec(int magic, CompressionType sourceCodec)
       throws Exception {
-    for (String kept : List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")) {
+    for (String topicCodec : List.of("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")) {
       try (PartitionLogFixture test =
-          PartitionLogFixture.create(root.resolve(kept), "compression.type", kept)) {
+          PartitionLogFixture.create(root.resolve(topicCodec), "compression.type", topicCodec)) {
         test.appendValues(PartitionLogFixture.NOW, "before");
         LogAppendResult result = test.append(messageSet(magic, sourceCodec, records(7)), 3);
         assertEquals(ErrorCode.NONE, result.error(), result.message());
@@ -62,9 +62,9 @@ class LegacyMessageSetAppendTest {
         assertEquals(3, batch.partitionLeaderEpoch());
         assertEquals(RecordBatch.NO_PRODUCER_ID, batch.producerId());
         assertEquals(
-            kept.equals("producer")
+            topicCodec.equals("producer")
                 ? sourceCodec
-                : CompressionType.forName(kept.equals("uncompressed") ? "none" : kept),
+                : CompressionType.forName(topicCodec.equals("uncompressed") ? "none" : topicCodec),
             batch.compressionType());
         assertEquals(magic == 0 ? -1 : PartitionLogFixture.NOW + 6, batch.maxTimestamp());
         List<String> found = new ArrayList<>();
@@ -130,23 +130,23 @@ class LegacyMessageSetAppendTest {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(
             root, "max.message.bytes", "2000", "message.timestamp.after.max.ms", "1000")) {
-      ByteBuf two =
+      ByteBuf twoWrappers =
           Unpooled.wrappedBuffer(
               messageSet(1, CompressionType.GZIP, records(2)),
               messageSet(1, CompressionType.GZIP, records(2)));
-      assertEquals(ErrorCode.INVALID_RECORD, test.append(two).error());
+      assertEquals(ErrorCode.INVALID_RECORD, test.append(twoWrappers).error());
       ByteBuf damaged = messageSet(1, CompressionType.NONE, records(2));
       damaged.setByte(30, damaged.getByte(30) ^ 1);
       assertEquals(ErrorCode.CORRUPT_MESSAGE, test.append(damaged).error());
       ByteBuf large =
           messageSet(0, CompressionType.NONE, new SimpleRecord(1L, null, new byte[3000]));
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, test.append(large).error());
-      ByteBuf late =
+      ByteBuf futureTimestamp =
           messageSet(
               1,
               CompressionType.LZ4,
               new SimpleRecord(PartitionLogFixture.NOW + 2000, null, new byte[3]));
-      LogAppendResult result = test.append(late);
+      LogAppendResult result = test.append(futureTimestamp);
       assertEquals(ErrorCode.INVALID_TIMESTAMP, result.error());
       assertEquals(0, result.recordErrors().get(0).batchIndex());
       ByteBuf mixed =
@@ -202,14 +202,14 @@ class LegacyMessageSetAppendTest {
             CompressionType.SNAPPY,
             CompressionType.LZ4);
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
-      int kept = 0;
+      int accepted = 0;
       for (int i = 0; i < 3000; i++) {
         ByteBuf set =
             messageSet(random.nextInt(2), codecs.get(random.nextInt(codecs.size())), records(3));
         corrupt(set, random);
-        kept += test.append(set).error() == ErrorCode.NONE ? 1 : 0;
+        accepted += test.append(set).error() == ErrorCode.NONE ? 1 : 0;
       }
-      assertTrue(kept > 0, "no message set was accepted, so the test covered nothing");
+      assertTrue(accepted > 0, "no message set was accepted, so the test covered nothing");
       List<String> all = test.readAll();
       test.crash();
       assertEquals(all, test.readAll());

@@ -123,7 +123,7 @@ class PartitionLogCrashConsistencyTest {
 
   @Test
   void processKillDuringCompactionLosesNoRecords() throws Exception {
-    verifyCrashPoints(COMPACTION_STEPS, compacted(), DiskCrashStateReplayer::afterKill);
+    verifyCrashPoints(COMPACTION_STEPS, compactedConfig(), DiskCrashStateReplayer::afterKill);
   }
 
   @Test
@@ -152,7 +152,7 @@ class PartitionLogCrashConsistencyTest {
 
   @Test
   void powerLossDuringCompactionPreservesFlushedRecords() throws Exception {
-    TopicConfig config = compacted("flush.messages", "1");
+    TopicConfig config = compactedConfig("flush.messages", "1");
     verifyCrashPoints(COMPACTION_STEPS, config, powerLoss());
     verifyCrashPoints(COMPACTION_STEPS, config, powerLossWithTornWrites());
   }
@@ -225,10 +225,11 @@ class PartitionLogCrashConsistencyTest {
     }
   }
 
-  private static TopicConfig compacted(String... more) {
-    String[] all = {"cleanup.policy", "compact", "segment.bytes", "600"};
-    String[] both = Stream.concat(Stream.of(all), Stream.of(more)).toArray(String[]::new);
-    return PartitionLogFixture.config(both);
+  private static TopicConfig compactedConfig(String... overrides) {
+    String[] baseConfig = {"cleanup.policy", "compact", "segment.bytes", "600"};
+    String[] merged =
+        Stream.concat(Stream.of(baseConfig), Stream.of(overrides)).toArray(String[]::new);
+    return PartitionLogFixture.config(merged);
   }
 
   /** Returns a crash mode that simulates a power loss in which only fsynced data survives. */
@@ -282,13 +283,17 @@ class PartitionLogCrashConsistencyTest {
       // Records removed by DeleteRecords may reappear after a crash, because the log start offset
       // is checkpointed only periodically.
       Map<Long, Set<String>> everWritten = recordsEverWritten(expectedStates, next);
-      String at = "seed " + seed + " crash point " + crashPoint;
+      String context = "seed " + seed + " crash point " + crashPoint;
       if (random.nextInt(20) == 0) {
         verifyCrashDuringRecovery(
-            crashedDirectory, config, crash, random, before, after, everWritten, at);
+            crashedDirectory, config, crash, random, before, after, everWritten, context);
       }
       assertRecovered(
-          recoverAndVerify(crashedDirectory, config, crashPoint), before, after, everWritten, at);
+          recoverAndVerify(crashedDirectory, config, crashPoint),
+          before,
+          after,
+          everWritten,
+          context);
       delete(crashedDirectory);
     }
     delete(work);
@@ -303,7 +308,7 @@ class PartitionLogCrashConsistencyTest {
       ExpectedState before,
       ExpectedState after,
       Map<Long, Set<String>> everWritten,
-      String at)
+      String context)
       throws IOException {
     Path copy = Files.createDirectory(root.resolve("again" + directoryCount++));
     copy(crashedDirectory, copy);
@@ -318,14 +323,14 @@ class PartitionLogCrashConsistencyTest {
         continue;
       }
       replay.advanceTo(crashPoint);
-      Path second = materialize(replay, crash);
+      Path secondCrashDirectory = materialize(replay, crash);
       assertRecovered(
-          recoverAndVerify(second, config, crashPoint),
+          recoverAndVerify(secondCrashDirectory, config, crashPoint),
           before,
           after,
           everWritten,
-          at + " and during recovery at " + crashPoint);
-      delete(second);
+          context + " and during recovery at " + crashPoint);
+      delete(secondCrashDirectory);
     }
     delete(copy);
   }
@@ -335,13 +340,14 @@ class PartitionLogCrashConsistencyTest {
       ExpectedState before,
       ExpectedState after,
       Map<Long, Set<String>> everWritten,
-      String at) {
+      String context) {
     TreeMap<Long, String> required = new TreeMap<>(before.records());
     required.keySet().retainAll(after.records().keySet());
     required.forEach(
         (offset, record) -> {
-          assertEquals(record, found.records().get(offset), "record was lost, " + at);
-          assertTrue(!found.offsetsWithoutEpoch().contains(offset), "leader epoch was lost, " + at);
+          assertEquals(record, found.records().get(offset), "record was lost, " + context);
+          assertTrue(
+              !found.offsetsWithoutEpoch().contains(offset), "leader epoch was lost, " + context);
         });
     before
         .sequences()
@@ -350,7 +356,9 @@ class PartitionLogCrashConsistencyTest {
               if (sequence.equals(after.sequences().get(producer))
                   && required.values().stream().anyMatch(r -> r.startsWith(producer + ":"))) {
                 assertEquals(
-                    sequence, found.sequences().get(producer), "wrong producer sequence, " + at);
+                    sequence,
+                    found.sequences().get(producer),
+                    "wrong producer sequence, " + context);
               }
             });
     found
@@ -365,17 +373,17 @@ class PartitionLogCrashConsistencyTest {
                             + ":"
                             + record
                             + ", "
-                            + at));
+                            + context));
     for (long offset : found.committed()) {
       assertTrue(
           !before.aborted().contains(offset),
-          () -> "read_committed returned aborted offset " + offset + ", " + at);
+          () -> "read_committed returned aborted offset " + offset + ", " + context);
     }
     TreeSet<Long> visible = new TreeSet<>(before.committed());
     visible.retainAll(after.committed());
     assertTrue(
         found.committed().containsAll(visible),
-        () -> "read_committed omitted committed records, " + at);
+        () -> "read_committed omitted committed records, " + context);
   }
 
   /**
@@ -432,11 +440,11 @@ class PartitionLogCrashConsistencyTest {
       sequences = PartitionLogCrashWorkload.sequences(log);
       offsetsWithoutEpoch = new TreeSet<>(records.keySet());
       offsetsWithoutEpoch.removeIf(offset -> log.view().leaderEpochForOffset(offset) >= 0);
-      ByteBuf more = PartitionLogFixture.batch(PartitionLogFixture.NOW, "after " + crashPoint);
+      ByteBuf newBatch = PartitionLogFixture.batch(PartitionLogFixture.NOW, "after " + crashPoint);
       long end = log.logEndOffset();
       LogAppendResult result =
-          log.append(more, NEXT_EPOCH, PartitionLogFixture.NOW, AppendOrigin.CLIENT);
-      more.release();
+          log.append(newBatch, NEXT_EPOCH, PartitionLogFixture.NOW, AppendOrigin.CLIENT);
+      newBatch.release();
       assertEquals(ErrorCode.NONE, result.error());
       assertEquals(end, result.firstOffset());
       log.close();
@@ -447,9 +455,11 @@ class PartitionLogCrashConsistencyTest {
     }
     try (LogDirectory directory = LogDirectory.open(fastDirectory)) {
       PartitionLog log = openLog(directory, config);
-      NavigableMap<Long, String> again = read(log, FetchIsolation.LOG_END, new TreeSet<>());
-      assertEquals("-1:key=after " + crashPoint, again.pollLastEntry().getValue(), "seed " + seed);
-      assertEquals(records, again, "seed " + seed);
+      NavigableMap<Long, String> reopenedRecords =
+          read(log, FetchIsolation.LOG_END, new TreeSet<>());
+      assertEquals(
+          "-1:key=after " + crashPoint, reopenedRecords.pollLastEntry().getValue(), "seed " + seed);
+      assertEquals(records, reopenedRecords, "seed " + seed);
       log.closeWithoutFlush();
     }
     return new RecoveredLog(records, committed, offsetsWithoutEpoch, sequences);
@@ -462,15 +472,15 @@ class PartitionLogCrashConsistencyTest {
   private static NavigableMap<Long, String> read(
       PartitionLog log, FetchIsolation isolation, Set<Long> unaborted) {
     TreeMap<Long, String> found = new TreeMap<>();
-    long at = log.logStartOffset();
+    long fetchOffset = log.logStartOffset();
     while (true) {
-      LogReadResult read = log.view().read(at, 1 << 20, isolation, true);
+      LogReadResult read = log.view().read(fetchOffset, 1 << 20, isolation, true);
       assertEquals(ErrorCode.NONE, read.error());
       LogSegmentSlice slice = read.slice();
       if (slice == null) {
         return found;
       }
-      List<AbortedTxn> aborted = log.view().abortedTxns(at, slice);
+      List<AbortedTxn> aborted = log.view().abortedTxns(fetchOffset, slice);
       Records records =
           new Records().wrap(Unpooled.wrappedBuffer(PartitionLogFixture.bytes(slice)));
       try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, 1 << 20)) {
@@ -478,16 +488,16 @@ class PartitionLogCrashConsistencyTest {
           RecordBatch batch = records.batch();
           batch.ensureValid();
           assertTrue(
-              batch.baseOffset() <= at || log.config().compact(),
+              batch.baseOffset() <= fetchOffset || log.config().compact(),
               () -> "offset gap after " + found);
-          int epoch = log.view().leaderEpochForOffset(Math.max(at, batch.baseOffset()));
+          int epoch = log.view().leaderEpochForOffset(Math.max(fetchOffset, batch.baseOffset()));
           assertTrue(
               epoch == batch.partitionLeaderEpoch() || epoch < 0,
               () -> "leader epoch " + epoch + " after " + found);
           reader.open(batch);
           while (reader.next()) {
             long offset = reader.record().offset();
-            if (offset >= at && !batch.isControl()) {
+            if (offset >= fetchOffset && !batch.isControl()) {
               found.put(
                   offset,
                   batch.producerId()
@@ -507,7 +517,7 @@ class PartitionLogCrashConsistencyTest {
               }
             }
           }
-          at = Math.max(at, batch.nextOffset());
+          fetchOffset = Math.max(fetchOffset, batch.nextOffset());
         }
       } catch (InvalidRecordException e) {
         throw new AssertionError(e);

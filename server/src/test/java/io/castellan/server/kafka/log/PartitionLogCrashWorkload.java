@@ -80,7 +80,7 @@ final class PartitionLogCrashWorkload {
   private final Map<Long, List<Long>> openTxns = new HashMap<>();
   private final Map<Long, Integer> sequences = new HashMap<>();
   private long lastMarker = -1;
-  private int values;
+  private int valueCount;
   private int epoch;
 
   PartitionLogCrashWorkload(
@@ -133,10 +133,10 @@ final class PartitionLogCrashWorkload {
     }
   }
 
-  private void checkpoint(List<LogCheckpointOffsets> positions) {
-    directory.checkpoints().writeRecoveryPointsAndStartOffsets(positions);
-    directory.checkpoints().writeHighWatermarks(positions);
-    directory.checkpoints().writeCleanerOffsets(positions);
+  private void checkpoint(List<LogCheckpointOffsets> offsets) {
+    directory.checkpoints().writeRecoveryPointsAndStartOffsets(offsets);
+    directory.checkpoints().writeHighWatermarks(offsets);
+    directory.checkpoints().writeCleanerOffsets(offsets);
   }
 
   private void recordExpectedState() {
@@ -228,7 +228,7 @@ final class PartitionLogCrashWorkload {
     Map<Long, String> added = new TreeMap<>();
     for (int i = 0; i < count; i++) {
       String key = "k" + random.nextInt(4);
-      String value = "v" + values++ + "x".repeat(random.nextInt(100));
+      String value = "v" + valueCount++ + "x".repeat(random.nextInt(100));
       builder.append(
           PartitionLogFixture.NOW,
           key.getBytes(StandardCharsets.UTF_8),
@@ -291,10 +291,10 @@ final class PartitionLogCrashWorkload {
     }
     flushClosed(); // the log cleaner also flushes closed segments before it compacts them
     checkpoint();
-    try (LogCleanerThreadResources workspace =
+    try (LogCleanerThreadResources resources =
             new LogCleanerThreadResources(LIMITS, bytes -> {}, () -> false);
         LogCompaction compaction =
-            LogCompaction.begin(log, config, range, workspace, PartitionLogFixture.NOW)) {
+            LogCompaction.begin(log, config, range, resources, PartitionLogFixture.NOW)) {
       while (compaction.hasNext()) {
         log.replaceSegments(compaction.cleanNext(log.lastRecords()), PartitionLogFixture.NOW);
       }

@@ -160,15 +160,15 @@ public final class PartitionLogFixture implements AutoCloseable {
   /** Returns all records from an offset on, as {@code offset:value}. */
   public List<String> read(long offset, FetchIsolation isolation) {
     List<String> found = new ArrayList<>();
-    long at = offset;
+    long fetchOffset = offset;
     while (true) {
-      LogReadResult read = log.view().read(at, 1 << 20, isolation, true);
+      LogReadResult read = log.view().read(fetchOffset, 1 << 20, isolation, true);
       assertEquals(ErrorCode.NONE, read.error());
       LogSegmentSlice slice = read.slice();
       if (slice == null) {
         return found;
       }
-      at = collect(slice, at, found);
+      fetchOffset = collect(slice, fetchOffset, found);
     }
   }
 

@@ -145,14 +145,15 @@ class PartitionLogRecoveryFuzzTest implements FuzzTarget {
     if (name.endsWith(".log")) {
       FuzzedBatchCrcFixer.fixCrcs(Unpooled.wrappedBuffer(content), false);
     }
-    int at =
+    int crcPosition =
         name.endsWith(".snapshot")
             ? 2
             : name.equals(LogRecoveryStartMarkFile.FILE) ? 0 : content.length;
-    if (at + Integer.BYTES <= content.length) {
+    if (crcPosition + Integer.BYTES <= content.length) {
       CRC32C crc = new CRC32C();
-      crc.update(content, at + Integer.BYTES, content.length - at - Integer.BYTES);
-      ByteBuffer.wrap(content).putInt(at, (int) crc.getValue());
+      crc.update(
+          content, crcPosition + Integer.BYTES, content.length - crcPosition - Integer.BYTES);
+      ByteBuffer.wrap(content).putInt(crcPosition, (int) crc.getValue());
     }
     return content;
   }

@@ -72,15 +72,15 @@ class PartitionLogRecoveryTest {
   void zerosInBatchWithValidCrcAreNotTreatedAsLostPages() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(PartitionLogFixture.NOW, "one");
-      long at = Files.size(lastSegment(test));
+      long secondBatchPosition = Files.size(lastSegment(test));
       test.appendValues(PartitionLogFixture.NOW, "\0".repeat(20_000));
       test.appendValues(PartitionLogFixture.NOW, "three");
       byte[] bytes = Files.readAllBytes(lastSegment(test));
-      bytes[(int) at + 7] = 0; // changes the base offset from 1 to 0
+      bytes[(int) secondBatchPosition + 7] = 0; // changes the base offset from 1 to 0
       Files.write(lastSegment(test), bytes);
-      StorageException refused = assertThrows(StorageException.class, test::crash);
+      StorageException failure = assertThrows(StorageException.class, test::crash);
       assertTrue(
-          String.valueOf(refused.getMessage()).contains("records follow"), refused.getMessage());
+          String.valueOf(failure.getMessage()).contains("records follow"), failure.getMessage());
       assertArrayEquals(bytes, Files.readAllBytes(lastSegment(test)));
     }
   }
@@ -167,7 +167,7 @@ class PartitionLogRecoveryTest {
         }
       }
       test.log.closeWithoutFlush();
-      int refused = 0;
+      int failedToOpen = 0;
       int truncated = 0;
       for (int round = 0; round < 300; round++) {
         Path file = files.get(random.nextInt(files.size()));
@@ -191,7 +191,7 @@ class PartitionLogRecoveryTest {
           assertTrue(
               e.getMessage() != null && e.getMessage().contains(file.toString()),
               () -> "the error must name the file: " + e.getMessage());
-          refused++;
+          failedToOpen++;
         }
         Files.write(file, good);
         for (Path index : indexes(test)) {
@@ -199,8 +199,8 @@ class PartitionLogRecoveryTest {
         }
       }
       assertTrue(
-          refused > 100 && truncated > 0,
-          "seed " + seed + " failed to open " + refused + " truncated " + truncated);
+          failedToOpen > 100 && truncated > 0,
+          "seed " + seed + " failed to open " + failedToOpen + " truncated " + truncated);
       test.crash();
       assertEquals(all, test.readAll(), "seed " + seed);
     }
@@ -452,7 +452,7 @@ class PartitionLogRecoveryTest {
         marker.release();
         test.log.updateHighWatermark(test.log.logEndOffset());
       }
-      List<AbortedTxn> aborted = aborted(test);
+      List<AbortedTxn> aborted = abortedTxns(test);
       assertEquals(6, aborted.size());
       test.log.close();
       for (String name : test.files()) {
@@ -461,13 +461,13 @@ class PartitionLogRecoveryTest {
         }
       }
       test.restart();
-      assertEquals(aborted, aborted(test));
+      assertEquals(aborted, abortedTxns(test));
       test.crash();
-      assertEquals(aborted, aborted(test));
+      assertEquals(aborted, abortedTxns(test));
     }
   }
 
-  private static List<AbortedTxn> aborted(PartitionLogFixture test) {
+  private static List<AbortedTxn> abortedTxns(PartitionLogFixture test) {
     List<AbortedTxn> found = new ArrayList<>();
     for (long at = 0; at < test.log.logEndOffset(); at += 2) {
       LogSegmentSlice slice =

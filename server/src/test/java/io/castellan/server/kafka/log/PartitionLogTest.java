@@ -264,14 +264,14 @@ class PartitionLogTest {
       assertRejected(ErrorCode.CORRUPT_MESSAGE, test, flip(PartitionLogFixture.batch(1, "v"), 70));
       assertRejected(
           ErrorCode.MESSAGE_TOO_LARGE, test, PartitionLogFixture.batch(1, "x".repeat(2000)));
-      ByteBuf offset = PartitionLogFixture.batch(1, "v");
-      new RecordBatch().wrap(offset, 0).setBaseOffset(5);
-      assertRejected(ErrorCode.INVALID_RECORD, test, offset);
-      ByteBuf two = PartitionLogFixture.batch(1, "v");
+      ByteBuf nonZeroBaseOffset = PartitionLogFixture.batch(1, "v");
+      new RecordBatch().wrap(nonZeroBaseOffset, 0).setBaseOffset(5);
+      assertRejected(ErrorCode.INVALID_RECORD, test, nonZeroBaseOffset);
+      ByteBuf twoBatches = PartitionLogFixture.batch(1, "v");
       ByteBuf second = PartitionLogFixture.batch(1, "w");
-      two.writeBytes(second);
+      twoBatches.writeBytes(second);
       second.release();
-      assertRejected(ErrorCode.INVALID_RECORD, test, two);
+      assertRejected(ErrorCode.INVALID_RECORD, test, twoBatches);
       assertRejected(ErrorCode.INVALID_RECORD, test, Unpooled.directBuffer());
       assertRejected(
           ErrorCode.INVALID_RECORD,
@@ -283,10 +283,10 @@ class PartitionLogTest {
           .marker(1, new ControlRecord(ControlRecord.Type.COMMIT, 0))
           .finish();
       assertRejected(ErrorCode.INVALID_RECORD, test, control);
-      ByteBuf count = PartitionLogFixture.batch(1, "v", "w");
-      count.setInt(57, 3);
-      count.setInt(17, new RecordBatch().wrap(count, 0).computeCrc());
-      assertRejected(ErrorCode.INVALID_RECORD, test, count);
+      ByteBuf wrongCount = PartitionLogFixture.batch(1, "v", "w");
+      wrongCount.setInt(57, 3);
+      wrongCount.setInt(17, new RecordBatch().wrap(wrongCount, 0).computeCrc());
+      assertRejected(ErrorCode.INVALID_RECORD, test, wrongCount);
       assertEquals(List.of("0:good"), test.readAll());
       assertEquals(1, test.log.logEndOffset());
     }

@@ -36,9 +36,9 @@ public final class PartitionLogTestReader {
   /** Returns the values of all records in offset order. */
   public static List<String> values(LogView view) {
     List<String> values = new ArrayList<>();
-    long at = view.logStartOffset();
+    long fetchOffset = view.logStartOffset();
     while (true) {
-      LogReadResult read = view.read(at, 1 << 20, FetchIsolation.LOG_END, true);
+      LogReadResult read = view.read(fetchOffset, 1 << 20, FetchIsolation.LOG_END, true);
       assertEquals(ErrorCode.NONE, read.error());
       LogSegmentSlice slice = read.slice();
       if (slice == null) {
@@ -52,11 +52,11 @@ public final class PartitionLogTestReader {
           batch.ensureValid();
           reader.open(batch);
           while (reader.next()) {
-            if (reader.record().offset() >= at) {
+            if (reader.record().offset() >= fetchOffset) {
               values.add(requireNonNull(reader.record().value()).toString(StandardCharsets.UTF_8));
             }
           }
-          at = batch.nextOffset();
+          fetchOffset = batch.nextOffset();
         }
       } catch (InvalidRecordException e) {
         throw new AssertionError(e);

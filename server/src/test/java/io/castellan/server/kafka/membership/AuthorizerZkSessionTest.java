@@ -96,7 +96,7 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
 
   private void expireAndAwaitReload() throws Exception {
     KafkaAclSnapshot before = store.snapshot();
-    zookeeper.expireAllExcept(tool.sessionId());
+    zookeeper.expireAllExcept(toolClient.sessionId());
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     while (store.snapshot() == before && System.nanoTime() < deadline) {
       exists(CHROOT); // A round trip avoids busy spinning.

@@ -38,14 +38,14 @@ import org.junit.jupiter.api.Test;
 final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   @Test
   void createsZnodesRegistersAndBecomesController() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(BROKER, member.metadataCache().image().controllerId());
-    assertTrue(member.metadataCache().isController());
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(BROKER, broker.metadataCache().image().controllerId());
+    assertTrue(broker.metadataCache().isController());
     assertEquals(
-        ENDPOINTS, requireNonNull(member.metadataCache().image().broker(BROKER)).endpoints());
+        ENDPOINTS, requireNonNull(broker.metadataCache().image().broker(BROKER)).endpoints());
     assertEquals(
-        member.controllerClient().brokerEpoch(),
-        requireNonNull(member.metadataCache().image().broker(BROKER)).epoch());
+        broker.controllerClient().brokerEpoch(),
+        requireNonNull(broker.metadataCache().image().broker(BROKER)).epoch());
     for (String path : List.of("/consumers", "/config/ips", "/admin/delete_topics")) {
       assertEquals(KeeperError.OK, exists(path), path);
     }
@@ -57,24 +57,24 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
     assertTrue(read("/controller").contains("\"brokerid\":3"));
     assertEquals("1", read("/controller_epoch"));
     assertEquals("{\"features\":{},\"version\":2,\"status\":1}", read("/feature"));
-    assertTrue(read("/cluster/id").contains(member.metadataCache().image().clusterId()));
+    assertTrue(read("/cluster/id").contains(broker.metadataCache().image().clusterId()));
   }
 
   @Test
   void createsZnodesUnderConfiguredChroot() throws Exception {
-    joinedMember("/kafka/a");
+    joinedBroker("/kafka/a");
     assertEquals(KeeperError.OK, exists("/kafka/a/brokers/ids/3"));
     assertEquals(KeeperError.NO_NODE, exists("/brokers"));
   }
 
   @Test
   void servesTopicCreatedDirectlyInZooKeeper() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"5\"}}");
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"1\":[3],\"0\":[3]}}");
     ClusterImage image =
-        awaitImage(member, current -> leads(current, "t", 0) && leads(current, "t", 1));
-    LeaderAndIsrState leaderAndIsr = host.nextLeaderAndIsr();
+        awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "t", 1));
+    LeaderAndIsrState leaderAndIsr = stateChangeApplier.nextLeaderAndIsr();
     assertEquals(Map.of("retention.ms", "5"), leaderAndIsr.topicConfig());
     assertEquals(requireNonNull(image.topic("t")).id(), leaderAndIsr.topicId());
     assertFalse(leaderAndIsr.topicId().isZero());
@@ -88,51 +88,51 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
 
   @Test
   void createsExpandsAndDeletesTopic() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>(Map.of(0, List.of(3)));
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", replicas));
-    awaitImage(member, current -> leads(current, "t", 0));
-    assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, createTopic(member, "t", replicas));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", replicas));
+    awaitImage(broker, current -> leads(current, "t", 0));
+    assertEquals(ErrorCode.TOPIC_ALREADY_EXISTS, createTopic(broker, "t", replicas));
     assertEquals("{\"version\":1,\"config\":{\"a\":\"b\"}}", read("/config/topics/t"));
 
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .topicAdmin()
         .addPartitions("t", new TreeMap<>(Map.of(1, List.of(3))), grown::complete);
     assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
-    awaitImage(member, current -> leads(current, "t", 1));
+    awaitImage(broker, current -> leads(current, "t", 1));
 
     CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
-    member.zkStores().topicAdmin().requestDeletion("t", deleted::complete);
+    broker.zkStores().topicAdmin().requestDeletion("t", deleted::complete);
     assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
-    awaitImage(member, current -> current.topic("t") == null);
+    awaitImage(broker, current -> current.topic("t") == null);
     awaitExistsResult("/admin/delete_topics/t", KeeperError.NO_NODE);
     assertEquals(KeeperError.NO_NODE, exists("/brokers/topics/t"));
     assertEquals(KeeperError.NO_NODE, exists("/config/topics/t"));
     assertEquals(
         List.of("t-0 false", "t-0 true", "t-1 false", "t-1 true"),
-        host.stopped.stream().sorted().toList());
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", replicas));
-    awaitImage(member, current -> leads(current, "t", 0));
+        stateChangeApplier.stopped.stream().sorted().toList());
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", replicas));
+    awaitImage(broker, current -> leads(current, "t", 0));
   }
 
   @Test
   void topicCreationOverwritesLeftoverConfig() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"5\"}}");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    awaitImage(member, current -> leads(current, "t", 0));
-    assertEquals(Map.of("a", "b"), host.nextLeaderAndIsr().topicConfig());
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, current -> leads(current, "t", 0));
+    assertEquals(Map.of("a", "b"), stateChangeApplier.nextLeaderAndIsr().topicConfig());
   }
 
   @Test
   void adoptsPartitionStatesCreatedWithTopic() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     String state =
         "{\"controller_epoch\":1,\"leader\":3,\"version\":1,\"leader_epoch\":7,\"isr\":[3]}";
     CompletableFuture<KeeperError> restored = new CompletableFuture<>();
-    tool.multi(
+    toolClient.multi(
         List.of(
             node("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[3]}}"),
             node("/brokers/topics/t/partitions", ""),
@@ -140,7 +140,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
             node("/brokers/topics/t/partitions/0/state", state)),
         result -> restored.complete(result.error()));
     assertEquals(KeeperError.OK, restored.get(10, TimeUnit.SECONDS));
-    ClusterImage image = awaitImage(member, current -> leads(current, "t", 0));
+    ClusterImage image = awaitImage(broker, current -> leads(current, "t", 0));
     assertEquals(7, requireNonNull(image.partition("t", 0)).leaderEpoch());
   }
 
@@ -150,20 +150,20 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
 
   @Test
   void createsManyPartitionsAtOnce() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
     for (int partition = 0; partition < 150; partition++) {
       replicas.put(partition, List.of(BROKER));
     }
-    assertEquals(ErrorCode.NONE, createTopic(member, "many", replicas));
+    assertEquals(ErrorCode.NONE, createTopic(broker, "many", replicas));
     ClusterImage image =
-        awaitImage(member, current -> leads(current, "many", 149) && leads(current, "many", 0));
+        awaitImage(broker, current -> leads(current, "many", 149) && leads(current, "many", 0));
     assertEquals(150, requireNonNull(image.topic("many")).partitions().size());
   }
 
   @Test
   void completesPartitionCreationStartedByPreviousController() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     put("/brokers/topics", null);
     put("/brokers/topics/half", "{\"version\":1,\"partitions\":{\"0\":[9]}}");
     put("/brokers/topics/half/partitions", null);
@@ -173,32 +173,32 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
         "{\"controller_epoch\":0,\"leader\":3,\"version\":1,\"leader_epoch\":6,\"isr\":[3]}";
     put("/brokers/topics/half/partitions/1/state", state);
     CompletableFuture<ErrorCode> grown = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .topicAdmin()
         .addPartitions(
             "half", new TreeMap<>(Map.of(1, List.of(3), 2, List.of(3))), grown::complete);
     assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
     ClusterImage image =
-        awaitImage(member, current -> leads(current, "half", 1) && leads(current, "half", 2));
+        awaitImage(broker, current -> leads(current, "half", 1) && leads(current, "half", 2));
     assertEquals(6, requireNonNull(image.partition("half", 1)).leaderEpoch());
     assertEquals(0, requireNonNull(image.partition("half", 2)).leaderEpoch());
   }
 
   @Test
   void tracksDynamicConfigChanges() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(ErrorCode.NONE, createTopic(member, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    setConfig(member, "topics/t", Map.of("retention.ms", "7"));
-    awaitImage(member, current -> "7".equals(current.topicConfig("t").get("retention.ms")));
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    setConfig(broker, "topics/t", Map.of("retention.ms", "7"));
+    awaitImage(broker, current -> "7".equals(current.topicConfig("t").get("retention.ms")));
     put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"8\"}}");
     createSequential("/config/changes/config_change_", "\"t\"");
-    awaitImage(member, current -> "8".equals(current.topicConfig("t").get("retention.ms")));
-    assertEquals("t {retention.ms=8}", host.lastConfig);
+    awaitImage(broker, current -> "8".equals(current.topicConfig("t").get("retention.ms")));
+    assertEquals("t {retention.ms=8}", stateChangeApplier.lastConfig);
     put("/config/brokers/<default>", "{\"version\":1,\"config\":{\"x\":\"y\"}}");
     createSequential(
         "/config/changes/config_change_", "{\"version\":2,\"entity_path\":\"brokers/<default>\"}");
-    awaitImage(member, current -> "y".equals(current.brokerConfig("<default>").get("x")));
+    awaitImage(broker, current -> "y".equals(current.brokerConfig("<default>").get("x")));
   }
 
   /**
@@ -216,21 +216,21 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
     put(
         "/brokers/topics/t/partitions/0/state",
         "{\"controller_epoch\":0,\"leader\":99,\"version\":1,\"leader_epoch\":6,\"isr\":[99]}");
-    BrokerLifecycle member = joinedMember("");
-    awaitImage(member, current -> current.partition("t", 0) != null && !leads(current, "t", 0));
+    BrokerLifecycle broker = joinedBroker("");
+    awaitImage(broker, current -> current.partition("t", 0) != null && !leads(current, "t", 0));
     assertTrue(DynamicBrokerConfigKeys.takesEffect("unclean.leader.election.enable"));
-    assertEquals(0, member.replicationCounts().uncleanElections());
-    setConfig(member, "brokers/<default>", Map.of("unclean.leader.election.enable", "true"));
-    awaitImage(member, current -> leads(current, "t", 0));
-    assertEquals(1, member.replicationCounts().uncleanElections());
-    assertEquals(1, member.replicationCounts().electionMicros().count());
+    assertEquals(0, broker.replicationStats().uncleanElections());
+    setConfig(broker, "brokers/<default>", Map.of("unclean.leader.election.enable", "true"));
+    awaitImage(broker, current -> leads(current, "t", 0));
+    assertEquals(1, broker.replicationStats().uncleanElections());
+    assertEquals(1, broker.replicationStats().electionMicros().count());
   }
 
   @Test
   void loadsUserConfigsBeforeJoining() throws Exception {
-    joinedMember("");
+    joinedBroker("");
     put("/config/users/alice%20b", "{\"version\":1,\"config\":{\"SCRAM-SHA-256\":\"salt=\"}}");
-    BrokerLifecycle starting = newMember("");
+    BrokerLifecycle starting = newBroker("");
     starting.resolveIdentity(OptionalInt.of(BROKER)).get(10, TimeUnit.SECONDS);
     starting.zkStores().loadUserConfigs().get(10, TimeUnit.SECONDS);
     assertEquals(
@@ -240,18 +240,18 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
 
   @Test
   void failsToJoinWhenBrokerIdIsInUse() throws Exception {
-    joinedMember("");
+    joinedBroker("");
     Map<String, String> shortTimeout = properties("");
     shortTimeout.put("zookeeper.session.timeout.ms", "1000");
     BrokerLifecycle second =
-        newMember(BrokerMembershipConfig.of(BrokerConfig.of(shortTimeout)), null);
+        newBroker(BrokerMembershipConfig.of(BrokerConfig.of(shortTimeout)), null);
     second.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     ExecutionException e =
         assertThrows(
             ExecutionException.class,
             () ->
                 second
-                    .join(new RecordingPartitionHost(), () -> ENDPOINTS, () -> false)
+                    .join(new RecordingStateChangeApplier(), () -> ENDPOINTS, () -> false)
                     .get(60, TimeUnit.SECONDS));
     assertTrue(
         e.toString().contains("Cannot register broker ID 3: /brokers/ids/3 is held by"),
@@ -264,11 +264,11 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
    */
   @Test
   void waitsForSessionOfKilledBrokerToExpire() throws Exception {
-    BrokerLifecycle successor = newMember("");
+    BrokerLifecycle successor = newBroker("");
     successor.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     String path = "/brokers/ids/" + BROKER;
     CompletableFuture<KeeperError> registered = new CompletableFuture<>();
-    tool.create(
+    toolClient.create(
         path,
         bytes("{}"),
         Acl.OPEN,
@@ -277,7 +277,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
     assertEquals(KeeperError.OK, registered.get(10, TimeUnit.SECONDS));
     long session = owner(path);
     CompletableFuture<Void> joined =
-        successor.join(new RecordingPartitionHost(), () -> ENDPOINTS, () -> false);
+        successor.join(new RecordingStateChangeApplier(), () -> ENDPOINTS, () -> false);
     assertThrows(TimeoutException.class, () -> joined.get(1, TimeUnit.SECONDS));
     zookeeper.expire(session);
     joined.get(10, TimeUnit.SECONDS);
@@ -286,7 +286,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
 
   @Test
   void registersImmediatelyAfterKillUsingStoredSessionCredentials() throws Exception {
-    joinedMember("");
+    joinedBroker("");
     Path session = dir.resolve("session");
     Path copy = dir.resolve("copy");
     Files.copy(session, copy);
@@ -299,11 +299,11 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
             copy);
     successor.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     // The successor has closed the first broker's session; stop that broker from reconnecting.
-    members.get(0).close();
+    lifecycles.get(0).close();
     successor
-        .join(new RecordingPartitionHost(), () -> ENDPOINTS, () -> false)
+        .join(new RecordingStateChangeApplier(), () -> ENDPOINTS, () -> false)
         .get(10, TimeUnit.SECONDS);
-    members.set(0, successor);
+    lifecycles.set(0, successor);
     assertTrue(successor.metadataCache().isController());
   }
 
@@ -311,15 +311,15 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   void generatesBrokerIdWhenNoneIsConfigured() throws Exception {
     Map<String, String> properties = properties("");
     properties.put("broker.id", "-1");
-    BrokerLifecycle member =
-        newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+    BrokerLifecycle broker =
+        newBroker(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
     assertEquals(
-        1001, member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS).brokerId());
-    BrokerLifecycle again = newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+        1001, broker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS).brokerId());
+    BrokerLifecycle again = newBroker(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
     assertEquals(
         1002, again.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS).brokerId());
     BrokerLifecycle stored =
-        newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+        newBroker(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
     assertEquals(7, stored.resolveIdentity(OptionalInt.of(7)).get(10, TimeUnit.SECONDS).brokerId());
   }
 
@@ -328,26 +328,26 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
     zookeeper.close();
     Map<String, String> properties = properties("");
     properties.put("zookeeper.connection.timeout.ms", "300");
-    BrokerLifecycle member =
-        newMember(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
+    BrokerLifecycle broker =
+        newBroker(BrokerMembershipConfig.of(BrokerConfig.of(properties)), null);
     ExecutionException e =
         assertThrows(
             ExecutionException.class,
-            () -> member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS));
+            () -> broker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS));
     assertTrue(e.toString().contains("no session"), e.toString());
     zookeeper.restart();
   }
 
   @Test
   void allocatesConsecutiveProducerIdBlocks() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    assertEquals(new ProducerIdBlock(0, 999), nextBlock(member));
-    assertEquals(new ProducerIdBlock(1000, 1999), nextBlock(member));
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(new ProducerIdBlock(0, 999), nextBlock(broker));
+    assertEquals(new ProducerIdBlock(1000, 1999), nextBlock(broker));
   }
 
-  private static ProducerIdBlock nextBlock(BrokerLifecycle member) throws Exception {
+  private static ProducerIdBlock nextBlock(BrokerLifecycle broker) throws Exception {
     CompletableFuture<@Nullable ProducerIdBlock> block = new CompletableFuture<>();
-    member.controllerClient().producerIdBlocks().reserve(block::complete);
+    broker.controllerClient().producerIdBlocks().reserve(block::complete);
     return requireNonNull(block.get(10, TimeUnit.SECONDS));
   }
 }

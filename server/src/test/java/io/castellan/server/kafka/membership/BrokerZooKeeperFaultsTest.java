@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   @Test
   void appliesConfigChangeWhoseNotificationReusesSequenceNumberAfterRestore() throws Exception {
-    BrokerLifecycle broker = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "2"));
     awaitImage(broker, image -> image.brokerConfig("3").containsValue("2"));
     long epoch = broker.controllerClient().brokerEpoch();
@@ -41,7 +41,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
 
   @Test
   void loadsDelegationTokenWhoseNotificationReusesSequenceNumberAfterRestore() throws Exception {
-    ZkDelegationTokenStore store = joinedMember("").zkStores().tokenStore();
+    ZkDelegationTokenStore store = joinedBroker("").zkStores().tokenStore();
     store.loadAndWatch().get(10, TimeUnit.SECONDS);
     writeToken("before");
     createSequential(DelegationTokenZnode.CHANGE_PREFIX, "before");
@@ -61,7 +61,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   void electsControllerWhenFeatureZnodeIsUnreadable() throws Exception {
     CompletableFuture<KeeperError> created = new CompletableFuture<>();
     List<Acl> otherHostOnly = List.of(new Acl(Acl.OPEN.get(0).perms(), new Id("ip", "192.0.2.1")));
-    tool.create(
+    toolClient.create(
         FeatureZnode.PATH,
         bytes("{}"),
         otherHostOnly,
@@ -69,7 +69,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
         result -> created.complete(result.error()));
     assertEquals(KeeperError.OK, created.get(10, TimeUnit.SECONDS));
 
-    assertTrue(joinedMember("").metadataCache().isController());
+    assertTrue(joinedBroker("").metadataCache().isController());
   }
 
   /**
@@ -80,7 +80,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     delete(prefix + "0000000000");
     delete(parent);
     put(parent, null);
-    zookeeper.expireAllExcept(tool.sessionId());
+    zookeeper.expireAllExcept(toolClient.sessionId());
   }
 
   private void writeToken(String id) throws Exception {

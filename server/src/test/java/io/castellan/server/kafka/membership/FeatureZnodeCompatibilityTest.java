@@ -26,14 +26,14 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
 
   @Test
   void adoptsZnodeFormatOfOldCluster() throws Exception {
-    BrokerLifecycle old = newMember(settings(Map.of(VERSION, "2.6")), null);
-    old.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    old.join(host, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
+    BrokerLifecycle oldBroker = newBroker(settings(Map.of(VERSION, "2.6")), null);
+    oldBroker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    oldBroker.join(stateChangeApplier, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
     assertEquals("{\"features\":{},\"version\":1,\"status\":0}", read("/feature"));
-    assertEquals(-1, old.metadataCache().image().features().epoch());
-    BrokerLifecycle next = newMember(settings(""), null);
-    next.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    assertFalse(next.zkStores().assignsTopicIds());
+    assertEquals(-1, oldBroker.metadataCache().image().features().epoch());
+    BrokerLifecycle joiningBroker = newBroker(settings(""), null);
+    joiningBroker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    assertFalse(joiningBroker.zkStores().assignsTopicIds());
   }
 
   @Test
@@ -45,7 +45,7 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
     logger.addAppender(lines);
     try {
       for (String version : List.of("2.7", "3.9")) {
-        newMember(settings(Map.of(VERSION, version)), null)
+        newBroker(settings(Map.of(VERSION, version)), null)
             .resolveIdentity(OptionalInt.empty())
             .get(10, TimeUnit.SECONDS);
       }
@@ -66,9 +66,9 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
     put(
         "/feature",
         "{\"features\":{\"transaction.version\":{\"max_version_level\":9}},\"version\":2,\"status\":1}");
-    BrokerLifecycle member = newMember("");
-    member.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    CompletableFuture<?> joined = member.join(host, () -> ENDPOINTS, () -> false);
+    BrokerLifecycle broker = newBroker("");
+    broker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    CompletableFuture<?> joined = broker.join(stateChangeApplier, () -> ENDPOINTS, () -> false);
     ExecutionException failed =
         assertThrows(ExecutionException.class, () -> joined.get(10, TimeUnit.SECONDS));
     assertTrue(

@@ -23,21 +23,21 @@ class ConnectionQuotasTest {
 
   @Test
   void pausesAcceptingAtMaxConnectionsUntilOneCloses() {
-    ConnectionQuotas limits = limits(2, NO_LIMIT, Map.of(), null);
-    ConnectionAcceptThrottle gate = limits.newListenerGate("A", () -> resumed.add("A"));
+    ConnectionQuotas quotas = newQuotas(2, NO_LIMIT, Map.of(), null);
+    ConnectionAcceptThrottle gate = quotas.newListenerGate("A", () -> resumed.add("A"));
     assertEquals(0, accept(gate));
     assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(gate));
     connections.get(0).close();
     assertEquals(List.of("A"), resumed);
     assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(gate));
-    assertEquals(2, limits.total());
+    assertEquals(2, quotas.total());
   }
 
   @Test
   void fullListenerDoesNotBlockOtherListeners() {
-    ConnectionQuotas limits = limits(NO_LIMIT, NO_LIMIT, Map.of("A", 1), null);
-    ConnectionAcceptThrottle full = limits.newListenerGate("A", () -> resumed.add("A"));
-    ConnectionAcceptThrottle other = limits.newListenerGate("B", () -> resumed.add("B"));
+    ConnectionQuotas quotas = newQuotas(NO_LIMIT, NO_LIMIT, Map.of("A", 1), null);
+    ConnectionAcceptThrottle full = quotas.newListenerGate("A", () -> resumed.add("A"));
+    ConnectionAcceptThrottle other = quotas.newListenerGate("B", () -> resumed.add("B"));
     assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(full));
     assertEquals(0, accept(other));
     connections.get(1).close();
@@ -48,20 +48,20 @@ class ConnectionQuotasTest {
 
   @Test
   void interBrokerListenerIsExemptFromMaxConnections() {
-    ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
+    ConnectionQuotas quotas = newQuotas(1, NO_LIMIT, Map.of(), "BROKERS");
     ConnectionAcceptThrottle clients =
-        limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
+        quotas.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
     ConnectionAcceptThrottle brokers =
-        limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
+        quotas.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
     assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(clients));
     assertEquals(0, accept(brokers));
   }
 
   @Test
   void interBrokerListenerIsExemptFromCreationRate() {
-    ConnectionQuotas limits = limits(NO_LIMIT, 1, Map.of(), "BROKERS");
-    ConnectionAcceptThrottle clients = limits.newListenerGate("CLIENTS", () -> {});
-    ConnectionAcceptThrottle brokers = limits.newListenerGate("BROKERS", () -> {});
+    ConnectionQuotas quotas = newQuotas(NO_LIMIT, 1, Map.of(), "BROKERS");
+    ConnectionAcceptThrottle clients = quotas.newListenerGate("CLIENTS", () -> {});
+    ConnectionAcceptThrottle brokers = quotas.newListenerGate("BROKERS", () -> {});
     accept(clients);
     assertEquals(1000, accept(clients));
     assertEquals(0, accept(brokers));
@@ -69,19 +69,19 @@ class ConnectionQuotasTest {
 
   @Test
   void interBrokerListenerIsNotExemptWhenItIsTheOnlyListener() {
-    ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), "BROKERS");
+    ConnectionQuotas quotas = newQuotas(1, NO_LIMIT, Map.of(), "BROKERS");
     ConnectionAcceptThrottle clients =
-        limits.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
+        quotas.newListenerGate("CLIENTS", () -> resumed.add("CLIENTS"));
     ConnectionAcceptThrottle brokers =
-        limits.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
-    limits.remove(clients);
+        quotas.newListenerGate("BROKERS", () -> resumed.add("BROKERS"));
+    quotas.remove(clients);
     assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(brokers));
   }
 
   @Test
   void delaysConnectionsThatExceedOneSecondOfCreationRate() {
-    ConnectionQuotas limits = limits(NO_LIMIT, 10, Map.of(), null);
-    ConnectionAcceptThrottle gate = limits.newListenerGate("A", () -> {});
+    ConnectionQuotas quotas = newQuotas(NO_LIMIT, 10, Map.of(), null);
+    ConnectionAcceptThrottle gate = quotas.newListenerGate("A", () -> {});
     clock.advanceMs(60_000);
     for (int i = 0; i < 10; i++) {
       assertEquals(0, accept(gate), "a burst of one second's rate is not delayed");
@@ -93,10 +93,10 @@ class ConnectionQuotasTest {
 
   @Test
   void raisingTheLimitResumesAccepting() {
-    ConnectionQuotas limits = limits(1, NO_LIMIT, Map.of(), null);
-    ConnectionAcceptThrottle gate = limits.newListenerGate("A", () -> resumed.add("A"));
+    ConnectionQuotas quotas = newQuotas(1, NO_LIMIT, Map.of(), null);
+    ConnectionAcceptThrottle gate = quotas.newListenerGate("A", () -> resumed.add("A"));
     accept(gate);
-    limits.update(ConnectionQuotas.Config.NONE);
+    quotas.update(ConnectionQuotas.Config.NONE);
     assertEquals(List.of("A"), resumed);
     assertEquals(0, accept(gate));
   }
@@ -105,20 +105,20 @@ class ConnectionQuotasTest {
   void rejectsConnectionsAbovePerIpLimit() throws Exception {
     InetAddress limited = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
     InetAddress overridden = InetAddress.getByAddress(new byte[] {10, 0, 0, 2});
-    ConnectionQuotas limits =
+    ConnectionQuotas quotas =
         new ConnectionQuotas(
             new ConnectionQuotas.Config(
                 NO_LIMIT, 1, Map.of(overridden, 2), NO_LIMIT, Map.of(), Map.of(), null),
             clock);
-    assertNull(limits.tryAcquire(limited));
-    assertNotNull(limits.tryAcquire(limited));
-    assertNull(limits.tryAcquire(overridden));
-    assertNull(limits.tryAcquire(overridden));
-    limits.release(limited);
-    assertNull(limits.tryAcquire(limited));
+    assertNull(quotas.tryAcquire(limited));
+    assertNotNull(quotas.tryAcquire(limited));
+    assertNull(quotas.tryAcquire(overridden));
+    assertNull(quotas.tryAcquire(overridden));
+    quotas.release(limited);
+    assertNull(quotas.tryAcquire(limited));
   }
 
-  private ConnectionQuotas limits(
+  private ConnectionQuotas newQuotas(
       int max, int rate, Map<String, Integer> maxByListener, @Nullable String interBrokerListener) {
     return new ConnectionQuotas(
         new ConnectionQuotas.Config(

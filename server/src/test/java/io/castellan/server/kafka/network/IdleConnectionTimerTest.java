@@ -44,20 +44,20 @@ class IdleConnectionTimerTest {
             "PLAINTEXT",
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
             Principal.ANONYMOUS);
-    InboundBackpressureHandler gate =
+    InboundBackpressureHandler backpressure =
         new InboundBackpressureHandler(connection, RequestBoundaryFinder.lengthPrefixed(1));
     connection
         .pipeline()
         .addLast(
             new IdleConnectionTimer(MAX_IDLE_MS),
-            gate,
+            backpressure,
             new KafkaFrameDecoder(1000),
             new KafkaFrameEncoder(),
             new KafkaConnection(
                 handlers,
                 codecs,
                 new KafkaConnectionAuthenticator(identity, null, Clock.SYSTEM),
-                gate,
+                backpressure,
                 connection.eventLoop(),
                 ListenerContext.unlimited()));
   }

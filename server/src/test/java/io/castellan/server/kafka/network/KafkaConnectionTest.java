@@ -71,20 +71,20 @@ class KafkaConnectionTest {
             startupGate,
             Authorizer.ALLOW_ALL,
             ClientQuotaManager.none());
-    InboundBackpressureHandler gate =
+    InboundBackpressureHandler backpressure =
         new InboundBackpressureHandler(connection, RequestBoundaryFinder.lengthPrefixed(1));
     connection
         .pipeline()
         .addLast(
             new IdleConnectionTimer(MAX_IDLE_MS),
-            gate,
+            backpressure,
             new KafkaFrameDecoder(1000),
             new KafkaFrameEncoder(),
             new KafkaConnection(
                 handlers,
                 codecs,
                 new KafkaConnectionAuthenticator(identity, null, Clock.SYSTEM),
-                gate,
+                backpressure,
                 connection.eventLoop(),
                 listenerContext));
   }

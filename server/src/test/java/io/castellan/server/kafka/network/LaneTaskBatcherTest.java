@@ -39,12 +39,12 @@ class LaneTaskBatcherTest {
     LaneTaskBatcher batcher = new LaneTaskBatcher();
     try (Lane lane = lane("lent")) {
       for (int round = 0; round < 200; round++) {
-        CompletableFuture<Boolean> lent = new CompletableFuture<>();
+        CompletableFuture<Boolean> ranInline = new CompletableFuture<>();
         batcher.begin();
-        batcher.execute(lane, () -> lent.complete(lane.isRunningInline()), false);
+        batcher.execute(lane, () -> ranInline.complete(lane.isRunningInline()), false);
         lane.runInline();
         batcher.end();
-        assertFalse(lent.join());
+        assertFalse(ranInline.join());
       }
     }
   }

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ExternallyDeletedLogFilesTest {
   private static final TopicPartition PARTITION = new TopicPartition("one", 0);
   private static final int SELF = ReplicaManagerFixture.BROKER;
-  private static final List<Integer> BOTH = List.of(SELF, 8);
+  private static final List<Integer> BOTH_REPLICAS = List.of(SELF, 8);
 
   /** With this config, each segment holds two single-letter batches. */
   private static final Map<String, String> CONFIG =
@@ -59,8 +59,8 @@ class ExternallyDeletedLogFilesTest {
       }
       // A read that hits a missing file gets a retriable error and triggers the repair.
       for (long offset = 0; offset < 9; offset++) {
-        long at = offset;
-        ReplicaManagerFixture.await(() -> isReadable(broker, at));
+        long fetchOffset = offset;
+        ReplicaManagerFixture.await(() -> isReadable(broker, fetchOffset));
       }
       assertEquals(expectedValues, String.join("", broker.values(PARTITION)));
       assertEquals(List.of(), broker.offline);
@@ -106,13 +106,16 @@ class ExternallyDeletedLogFilesTest {
     fill();
     try (ReplicaManagerFixture broker = start()) {
       AtomicInteger reports = broker.leaderAndIsrRequests;
-      broker.becomeLeader(PARTITION, 2, BOTH, BOTH);
+      broker.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS);
       delete(root.resolve("one-0/00000000000000000002.log"));
       broker.find(PARTITION).onReadFailure();
       ReplicaManagerFixture.await(() -> reports.get() > 0);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(PARTITION, "refused").error());
-      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2, BOTH, BOTH));
-      assertEquals(ErrorCode.NONE, broker.applyLeaderAndIsr(PARTITION, 8, 3, List.of(8), BOTH));
+      assertEquals(
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          broker.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS));
+      assertEquals(
+          ErrorCode.NONE, broker.applyLeaderAndIsr(PARTITION, 8, 3, List.of(8), BOTH_REPLICAS));
       assertTrue(broker.find(PARTITION).role().isFollower());
       assertEquals(2, broker.find(PARTITION).view().logEndOffset());
       assertEquals(List.of(), broker.offline);
@@ -124,7 +127,7 @@ class ExternallyDeletedLogFilesTest {
   void dataLossMarkerSurvivesRestartUntilTruncation(boolean killed) throws Exception {
     fill();
     ReplicaManagerFixture first = start();
-    first.becomeLeader(PARTITION, 2, BOTH, BOTH);
+    first.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS);
     delete(root.resolve("one-0/00000000000000000002.log"));
     first.onLaneOf(PARTITION, () -> first.hosted(PARTITION).runMaintenance(PartitionLog::repair));
     if (killed) {
@@ -133,12 +136,15 @@ class ExternallyDeletedLogFilesTest {
       first.close();
     }
     try (ReplicaManagerFixture broker = start()) {
-      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 3, BOTH, BOTH));
-      assertEquals(ErrorCode.NONE, broker.applyLeaderAndIsr(PARTITION, 8, 4, List.of(8), BOTH));
+      assertEquals(
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          broker.becomeLeader(PARTITION, 3, BOTH_REPLICAS, BOTH_REPLICAS));
+      assertEquals(
+          ErrorCode.NONE, broker.applyLeaderAndIsr(PARTITION, 8, 4, List.of(8), BOTH_REPLICAS));
       assertEquals(2, broker.find(PARTITION).view().logEndOffset());
     }
     try (ReplicaManagerFixture broker = start()) {
-      assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 5, BOTH, BOTH));
+      assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 5, BOTH_REPLICAS, BOTH_REPLICAS));
     }
   }
 
@@ -147,8 +153,10 @@ class ExternallyDeletedLogFilesTest {
     fill();
     delete(root.resolve("one-0/00000000000000000004.log"));
     try (ReplicaManagerFixture broker = start()) {
-      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2, BOTH, BOTH));
-      assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 3, List.of(SELF), BOTH));
+      assertEquals(
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          broker.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS));
+      assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 3, List.of(SELF), BOTH_REPLICAS));
       assertEquals("abcd", String.join("", broker.values(PARTITION)));
     }
   }
@@ -222,7 +230,9 @@ class ExternallyDeletedLogFilesTest {
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {
       lines.assertOne("WARN Partition directories that had records are missing", "[one-0=5]");
-      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2, BOTH, BOTH));
+      assertEquals(
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          broker.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS));
       assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 3));
       lines.assertOne(
           "WARN The directory of a partition with a single replica is missing", "partition=one-0");

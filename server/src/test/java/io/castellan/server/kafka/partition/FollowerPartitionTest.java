@@ -215,10 +215,10 @@ class FollowerPartitionTest {
     replicate(follower, 5, 10, 2);
     broker.kill();
 
-    try (ReplicaManagerFixture next =
+    try (ReplicaManagerFixture restarted =
         new ReplicaManagerFixture(List.of(root), config, contextWith(followers))) {
-      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(next, LEADER, 3, config));
-      LogView log = next.find(ORDERS).view();
+      assertEquals(ErrorCode.NONE, applyLeaderAndIsr(restarted, LEADER, 3, config));
+      LogView log = restarted.find(ORDERS).view();
       assertEquals(10, log.logEndOffset());
       assertEquals(5, log.endOffsetForEpoch(1).startOffset());
     }

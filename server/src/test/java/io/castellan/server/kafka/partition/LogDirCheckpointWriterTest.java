@@ -59,9 +59,9 @@ class LogDirCheckpointWriterTest {
       broker.becomeLeader(PARTITION, 1);
       values.forEach(value -> broker.assertAppends(PARTITION, value));
       broker.kill();
-      try (ReplicaManagerFixture next = start(root)) {
-        next.becomeLeader(PARTITION, 2);
-        assertEquals(values, next.values(PARTITION));
+      try (ReplicaManagerFixture restarted = start(root)) {
+        restarted.becomeLeader(PARTITION, 2);
+        assertEquals(values, restarted.values(PARTITION));
       }
       Files.delete(root.resolve(".kafka_cleanshutdown"));
       Files.writeString(root.resolve("log-start-offset-checkpoint"), "0\n1\none 0 3\n");
@@ -119,7 +119,7 @@ class LogDirCheckpointWriterTest {
       // After a crash, the stale log start offset would delete the new log's first records.
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 1));
       disk.heal();
-      ReplicaManagerFixture.await(() -> broker.replicaManager.table().find(PARTITION) != null);
+      ReplicaManagerFixture.await(() -> broker.replicaManager.registry().find(PARTITION) != null);
       assertEquals("0\n0\n", read(root, "log-start-offset-checkpoint"));
       ReplicaManagerFixture.await(() -> broker.append(PARTITION, "new").error() == ErrorCode.NONE);
       assertEquals(List.of("new"), broker.values(PARTITION));
@@ -131,14 +131,14 @@ class LogDirCheckpointWriterTest {
   void coalescesCheckpointWritesWhenDeletingManyPartitions() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker = start(disk.root())) {
-      List<TopicPartition> many = new ArrayList<>();
+      List<TopicPartition> partitions = new ArrayList<>();
       for (int i = 0; i < 300; i++) {
-        many.add(new TopicPartition("many", i));
+        partitions.add(new TopicPartition("many", i));
       }
-      many.forEach(item -> broker.becomeLeader(item, 1));
+      partitions.forEach(item -> broker.becomeLeader(item, 1));
       long before = disk.count(SimulatedFileOperation.of(Kind.WRITE, "checkpoint.tmp"));
       List<CompletableFuture<ErrorCode>> stopped = new ArrayList<>();
-      for (TopicPartition item : many) {
+      for (TopicPartition item : partitions) {
         stopped.add(
             broker
                 .replicaManager

@@ -165,7 +165,7 @@ class LogDirFailureTest {
       disk.heal();
       // The controller considers the replica offline and must be notified that it is back.
       ReplicaManagerFixture.await(() -> reports.get() == 1);
-      ReplicaManagerFixture.await(() -> broker.replicaManager.table().find(PARTITION) != null);
+      ReplicaManagerFixture.await(() -> broker.replicaManager.registry().find(PARTITION) != null);
       ReplicaManagerFixture.await(
           () -> broker.append(PARTITION, "first").error() == ErrorCode.NONE);
       assertEquals(List.of("first"), broker.values(PARTITION));
@@ -176,9 +176,9 @@ class LogDirFailureTest {
   void shutdownAndRecoveryOnFullDiskKeepDirectoryOnline() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
-    Map<String, String> small = Map.of("segment.bytes", "300");
+    Map<String, String> smallSegments = Map.of("segment.bytes", "300");
     List<String> accepted = new ArrayList<>();
-    ReplicaManagerFixture first = new ReplicaManagerFixture(List.of(a), small);
+    ReplicaManagerFixture first = new ReplicaManagerFixture(List.of(a), smallSegments);
     first.becomeLeader(PARTITION, 1);
     for (int i = 0; i < 5; i++) {
       accepted.add(i + "x".repeat(200));
@@ -190,11 +190,11 @@ class LogDirFailureTest {
     assertFalse(Files.exists(a.resolve(".kafka_cleanshutdown")));
 
     disk.failWhen(SimulatedFileOperation.of(Kind.WRITE, "index"), FaultyDisk.NO_SPACE);
-    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), small)) {
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), smallSegments)) {
       assertEquals(1, broker.directories.online().size());
       broker.becomeLeader(PARTITION, 2);
       disk.heal();
-      ReplicaManagerFixture.await(() -> broker.replicaManager.table().find(PARTITION) != null);
+      ReplicaManagerFixture.await(() -> broker.replicaManager.registry().find(PARTITION) != null);
       assertEquals(accepted, broker.values(PARTITION));
       ReplicaManagerFixture.await(() -> broker.append(PARTITION, "more").error() == ErrorCode.NONE);
     }
@@ -239,9 +239,9 @@ class LogDirFailureTest {
   @Test
   void acknowledgesAppendsWrittenBeforeRollHitsFullDisk() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
-    Map<String, String> small = Map.of("segment.bytes", "500");
+    Map<String, String> smallSegments = Map.of("segment.bytes", "500");
     try (ReplicaManagerFixture broker =
-        new ReplicaManagerFixture(List.of(disk.root().resolve("a")), small)) {
+        new ReplicaManagerFixture(List.of(disk.root().resolve("a")), smallSegments)) {
       broker.becomeLeader(PARTITION, 1);
       broker.assertAppends(PARTITION, "first");
       CountDownLatch gate = new CountDownLatch(1);
@@ -269,11 +269,11 @@ class LogDirFailureTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a", "b"})
-  void fullDirectoryDoesNotBlockCompactionInAnother(String full) throws Exception {
+  void fullDirectoryDoesNotBlockCompactionInAnother(String fullDirectory) throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
-    Map<String, String> small = Map.of("segment.bytes", "300");
-    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, small);
+    Map<String, String> smallSegments = Map.of("segment.bytes", "300");
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, smallSegments);
         Lane maintenance = lane("upkeep")) {
       maintenance.start();
       HostedPartitionHandle healthy = null;
@@ -282,21 +282,21 @@ class LogDirFailureTest {
         for (int i = 0; i < 10; i++) {
           broker.assertAppends(partition, "x".repeat(100));
         }
-        HostedPartitionHandle proxy = broker.find(partition);
-        proxy.updateConfig(
+        HostedPartitionHandle handle = broker.find(partition);
+        handle.updateConfig(
             LogConfigFixtures.with(Map.of("segment.bytes", "300", "cleanup.policy", "compact")));
-        healthy = proxy.logDirectory().endsWith(full) ? healthy : proxy;
+        healthy = handle.logDirectory().endsWith(fullDirectory) ? healthy : handle;
       }
       assertNotNull(healthy);
       LogView log = healthy.view();
       disk.failWhen(
-          SimulatedFileOperation.below(root.resolve(full))
+          SimulatedFileOperation.below(root.resolve(fullDirectory))
               .and(SimulatedFileOperation.of(Kind.WRITE, "offset-checkpoint.tmp")),
           FaultyDisk.NO_SPACE);
       try (LogCleaner cleaner =
           new LogCleaner(
               broker.logManager,
-              broker.replicaManager.table(),
+              broker.replicaManager.registry(),
               maintenance,
               threads -> new LaneGroup("cleaner", threads, 100, Clock.SYSTEM, this::fail),
               directory -> {})) {

@@ -98,7 +98,7 @@ class LogDirMoveConcurrencyTest {
   @Test
   void compactionOfReplacedLogIsAborted() {
     AtomicBoolean moved = new AtomicBoolean();
-    LogCleanerThreadResources workspace =
+    LogCleanerThreadResources resources =
         new LogCleanerThreadResources(
             new LogCleanerThreadResources.Limits(1 << 20, 0.9, 1000),
             bytes -> {
@@ -113,14 +113,14 @@ class LogDirMoveConcurrencyTest {
         new Lane(
             "cleaner", 10, Clock.SYSTEM, (any, error) -> outcome.completeExceptionally(error))) {
       lane.start();
-      CompactionTask run =
+      CompactionTask task =
           new CompactionTask(
               lane,
               new LogCleanerManager.LogToClean(partition, range),
-              workspace,
+              resources,
               broker.logManager,
               outcome::complete);
-      lane.execute(run::start);
+      lane.execute(task::start);
       assertEquals(CompactionTask.Outcome.ABORTED, ReplicaManagerFixture.await(outcome));
     }
     assertTrue(moved.get());

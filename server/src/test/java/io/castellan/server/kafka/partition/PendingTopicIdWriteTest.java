@@ -26,12 +26,12 @@ class PendingTopicIdWriteTest {
 
   @Test
   void writesFileOnlyOnce() throws Exception {
-    PendingTopicIdWrite file = new PendingTopicIdWrite(directory, ID);
-    file.write();
+    PendingTopicIdWrite pendingWrite = new PendingTopicIdWrite(directory, ID);
+    pendingWrite.write();
     assertEquals(ID, PartitionMetadataFile.read(directory));
     Path written = directory.resolve("partition.metadata");
     Files.delete(written);
-    file.write();
+    pendingWrite.write();
     assertFalse(Files.exists(written));
   }
 
@@ -50,28 +50,28 @@ class PendingTopicIdWriteTest {
   void failedWriteIsNotRetriedAfterCancel() throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
     disk.setFreeSpace(0);
-    PendingTopicIdWrite file = new PendingTopicIdWrite(disk.root(), ID);
-    assertThrows(StorageException.class, file::write);
-    file.cancelAndAwait();
+    PendingTopicIdWrite pendingWrite = new PendingTopicIdWrite(disk.root(), ID);
+    assertThrows(StorageException.class, pendingWrite::write);
+    pendingWrite.cancelAndAwait();
     disk.heal();
-    file.write();
+    pendingWrite.write();
     assertNull(PartitionMetadataFile.read(directory));
   }
 
   @Test
   void cancelBeforeWriteDoesNoDiskIo() throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
-    PendingTopicIdWrite file = new PendingTopicIdWrite(disk.root(), ID);
-    file.cancelAndAwait();
-    file.write();
+    PendingTopicIdWrite pendingWrite = new PendingTopicIdWrite(disk.root(), ID);
+    pendingWrite.cancelAndAwait();
+    pendingWrite.write();
     assertEquals(0, disk.count(SimulatedFileOperation.changes()));
   }
 
   @Test
   void reportsWriteFailureToEveryCaller() throws Exception {
     Files.createDirectories(directory.resolve("partition.metadata.tmp"));
-    PendingTopicIdWrite file = new PendingTopicIdWrite(directory, ID);
-    assertThrows(StorageException.class, file::write);
-    assertThrows(StorageException.class, file::write);
+    PendingTopicIdWrite pendingWrite = new PendingTopicIdWrite(directory, ID);
+    assertThrows(StorageException.class, pendingWrite::write);
+    assertThrows(StorageException.class, pendingWrite::write);
   }
 }

@@ -76,8 +76,9 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     moverLane.start();
     logManager = new LogManager(directories, lanes, moverLane, diskExecutor);
     checkpoints = logManager.checkpoints();
-    HostedPartitionRegistry table = new HostedPartitionRegistry();
-    mover = new ReplicaAlterLogDirsManager(logManager, table, moverLane, moveBytesPerSecond::get);
+    HostedPartitionRegistry registry = new HostedPartitionRegistry();
+    mover =
+        new ReplicaAlterLogDirsManager(logManager, registry, moverLane, moveBytesPerSecond::get);
     replicaManager =
         ReplicaManager.open(
             new ReplicaManager.Config(
@@ -86,7 +87,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
                 LogConfigFixtures.with(topicConfig),
                 (topic, overrides) -> LogConfigFixtures.with(overrides)),
             logManager,
-            table,
+            registry,
             context,
             mover,
             leaderAndIsrRequests::incrementAndGet);
@@ -112,7 +113,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   public HostedPartitionHandle find(TopicPartition partition) {
-    HostedPartitionHandle found = replicaManager.table().find(partition);
+    HostedPartitionHandle found = replicaManager.registry().find(partition);
     assertNotNull(found);
     return found;
   }

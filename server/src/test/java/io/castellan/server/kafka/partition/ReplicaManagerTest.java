@@ -59,7 +59,7 @@ class ReplicaManagerTest {
   @Test
   void servesPartitionAfterBecomingLeader() {
     start("a");
-    assertNull(replicaManager().table().find(ORDERS));
+    assertNull(replicaManager().registry().find(ORDERS));
 
     assertEquals(ErrorCode.NONE, lead(ORDERS, 1, List.of(BROKER)));
     LogAppendResult result = append(ORDERS, 1, "one", "two");
@@ -68,7 +68,7 @@ class ReplicaManagerTest {
     assertEquals(0, result.firstOffset());
     HostedPartitionHandle partition = find(ORDERS);
     assertEquals(2, partition.view().highWatermark());
-    assertEquals("orders", replicaManager().table().topicName(TOPIC_ID));
+    assertEquals("orders", replicaManager().registry().topicName(TOPIC_ID));
     LogReadResult read = partition.view().read(0, 1000, FetchIsolation.HIGH_WATERMARK, true);
     LogSegmentSlice slice = read.slice();
     assertNotNull(slice);
@@ -194,8 +194,8 @@ class ReplicaManagerTest {
     assertEquals(
         ErrorCode.FENCED_LEADER_EPOCH, await(replicaManager().stopReplica(ORDERS, 0, false)));
     assertEquals(ErrorCode.NONE, await(replicaManager().stopReplica(ORDERS, 1, false)));
-    assertNull(replicaManager().table().find(ORDERS));
-    assertNull(replicaManager().table().topicName(TOPIC_ID));
+    assertNull(replicaManager().registry().find(ORDERS));
+    assertNull(replicaManager().registry().topicName(TOPIC_ID));
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, before.role().error());
 
     assertEquals(ErrorCode.NONE, await(replicaManager().stopReplica(ORDERS, -2, true)));
@@ -320,7 +320,7 @@ class ReplicaManagerTest {
   }
 
   private HostedPartitionHandle find(TopicPartition partition) {
-    HostedPartitionHandle found = replicaManager().table().find(partition);
+    HostedPartitionHandle found = replicaManager().registry().find(partition);
     assertNotNull(found);
     return found;
   }

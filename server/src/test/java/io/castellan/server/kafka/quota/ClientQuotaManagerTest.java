@@ -20,8 +20,8 @@ class ClientQuotaManagerTest {
   private final ClientQuotaManager quotas =
       new ClientQuotaManager(ClientQuotaManager.Config.DEFAULT, Map.of(), clock);
 
-  private void setQuota(String entity, ClientQuotaType key, String limit) {
-    quotas.update(QuotaConfigPaths.parseQuotas(Map.of(entity, Map.of(key.key(), limit))));
+  private void setQuota(String entity, ClientQuotaType quotaType, String limit) {
+    quotas.update(QuotaConfigPaths.parseQuotas(Map.of(entity, Map.of(quotaType.key(), limit))));
   }
 
   @Test
@@ -81,43 +81,45 @@ class ClientQuotaManagerTest {
 
   @Test
   void controllerMutationQuotaAllowsBurst() {
-    ClientQuotaType key = ClientQuotaType.CONTROLLER_MUTATION_RATE;
-    setQuota("clients/app", key, "2.0");
-    assertEquals(0, quotas.recordAndGetThrottleMs(key, "alice", "app", 22));
-    assertEquals(1000, quotas.recordAndGetThrottleMs(key, "alice", "app", 2));
+    ClientQuotaType quotaType = ClientQuotaType.CONTROLLER_MUTATION_RATE;
+    setQuota("clients/app", quotaType, "2.0");
+    assertEquals(0, quotas.recordAndGetThrottleMs(quotaType, "alice", "app", 22));
+    assertEquals(1000, quotas.recordAndGetThrottleMs(quotaType, "alice", "app", 2));
     clock.advanceMs(1000);
-    assertEquals(0, quotas.recordAndGetThrottleMs(key, "alice", "app", 0));
+    assertEquals(0, quotas.recordAndGetThrottleMs(quotaType, "alice", "app", 0));
   }
 
   @Test
   void limitsConnectionRatePerAddress() throws Exception {
     setQuota("ips/<default>", ClientQuotaType.CONNECTION_CREATION_RATE, "1");
-    InetAddress one = InetAddress.getByName("10.0.0.1");
-    InetAddress other = InetAddress.getByName("10.0.0.2");
+    InetAddress firstAddress = InetAddress.getByName("10.0.0.1");
+    InetAddress secondAddress = InetAddress.getByName("10.0.0.2");
     int accepted = 0;
     for (int i = 0; i < 100; i++) {
-      accepted += quotas.recordConnection(one) == 0 ? 1 : 0;
+      accepted += quotas.recordConnection(firstAddress) == 0 ? 1 : 0;
     }
     assertEquals(10, accepted);
-    assertEquals(0, quotas.recordConnection(other));
+    assertEquals(0, quotas.recordConnection(secondAddress));
   }
 
   @Test
   void hostNameQuotaAppliesToAddressWithoutIpQuota() throws Exception {
     String key = ClientQuotaType.CONNECTION_CREATION_RATE.key();
-    InetAddress one = InetAddress.getByName("10.0.0.1");
-    InetAddress other = InetAddress.getByName("10.0.0.2");
-    ClientQuotaSnapshot rules =
+    InetAddress firstAddress = InetAddress.getByName("10.0.0.1");
+    InetAddress secondAddress = InetAddress.getByName("10.0.0.2");
+    ClientQuotaSnapshot snapshot =
         QuotaConfigPaths.parseQuotas(
             Map.of(
                 "ips/<default>", Map.of(key, "3"),
                 "ips/build1.example.org", Map.of(key, "2"),
                 "ips/10.0.0.2", Map.of(key, "1")));
 
-    assertEquals(Set.of("build1.example.org"), rules.hosts());
-    assertEquals(2, requireNonNull(rules.findForAddress(one, "build1.example.org")).limit());
-    assertEquals(1, requireNonNull(rules.findForAddress(other, "build1.example.org")).limit());
-    assertEquals(3, requireNonNull(rules.findForAddress(one, null)).limit());
+    assertEquals(Set.of("build1.example.org"), snapshot.hosts());
+    assertEquals(
+        2, requireNonNull(snapshot.findForAddress(firstAddress, "build1.example.org")).limit());
+    assertEquals(
+        1, requireNonNull(snapshot.findForAddress(secondAddress, "build1.example.org")).limit());
+    assertEquals(3, requireNonNull(snapshot.findForAddress(firstAddress, null)).limit());
   }
 
   @Test

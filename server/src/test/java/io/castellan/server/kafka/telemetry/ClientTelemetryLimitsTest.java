@@ -26,7 +26,7 @@ class ClientTelemetryLimitsTest {
 
   private List<String> stored() {
     List<String> names = new ArrayList<>();
-    telemetry.forEachSample((id, name, labels, total, value) -> names.add(name));
+    telemetry.forEachSample((id, name, labels, isCounter, value) -> names.add(name));
     names.sort(null);
     return names;
   }
@@ -82,7 +82,7 @@ class ClientTelemetryLimitsTest {
         List.of(gauge("most", 1, labels(32)), gauge("more", 1, labels(33))));
     Map<String, Integer> labelCounts = new HashMap<>();
     unconstrained.forEachSample(
-        (id, name, labels, total, value) -> labelCounts.put(name, labels.size()));
+        (id, name, labels, isCounter, value) -> labelCounts.put(name, labels.size()));
     assertEquals(Map.of("most", 32), labelCounts);
   }
 

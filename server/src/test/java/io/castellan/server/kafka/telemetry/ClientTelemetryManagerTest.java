@@ -74,7 +74,8 @@ class ClientTelemetryManagerTest {
 
   private Map<String, Double> samples() {
     Map<String, Double> samples = new TreeMap<>();
-    telemetry.forEachSample((id, name, labels, total, value) -> samples.put(name + labels, value));
+    telemetry.forEachSample(
+        (id, name, labels, isCounter, value) -> samples.put(name + labels, value));
     return samples;
   }
 

@@ -65,13 +65,13 @@ public final class DiskCrashStateReplayer {
 
   private void apply(SimulatedDiskChange change) {
     if (change instanceof SimulatedDiskChange.Write write) {
-      image(write.file()).write(write.position(), write.bytes());
+      contentOf(write.file()).write(write.position(), write.bytes());
     } else if (change instanceof SimulatedDiskChange.Truncate truncate) {
-      image(truncate.file()).truncate(truncate.size());
+      contentOf(truncate.file()).truncate(truncate.size());
     } else if (change instanceof SimulatedDiskChange.Fsync fsync) {
-      image(fsync.file()).fsync();
+      contentOf(fsync.file()).fsync();
     } else if (change instanceof SimulatedDiskChange.FailedFsync fsync) {
-      image(fsync.file()).failFsync();
+      contentOf(fsync.file()).failFsync();
     } else if (change instanceof SimulatedDiskChange.FsyncDirectory fsync) {
       syncDirectory(fsync.directory());
     } else if (change instanceof SimulatedDiskChange.DirectoryChange directoryChange) {
@@ -91,14 +91,14 @@ public final class DiskCrashStateReplayer {
     }
   }
 
-  private SimulatedFileContent image(int file) {
+  private SimulatedFileContent contentOf(int file) {
     return files.computeIfAbsent(file, unknown -> new SimulatedFileContent());
   }
 
   /** Writes the content of a simulated file to a real file. */
   @FunctionalInterface
   private interface Copier {
-    void copy(SimulatedFileContent image, Path target) throws IOException;
+    void copy(SimulatedFileContent content, Path target) throws IOException;
   }
 
   /**
@@ -126,7 +126,7 @@ public final class DiskCrashStateReplayer {
     SimulatedDirectoryTree torn = new SimulatedDirectoryTree(syncedTree);
     int kept = random.nextInt(unsynced.size() + 1);
     unsynced.subList(0, kept).forEach(torn::apply);
-    restore(torn, 0, target, (image, file) -> image.copyTornTo(file, random));
+    restore(torn, 0, target, (content, file) -> content.copyTornTo(file, random));
   }
 
   private void restore(SimulatedDirectoryTree from, int directory, Path target, Copier copier)
@@ -138,7 +138,7 @@ public final class DiskCrashStateReplayer {
         Files.createDirectory(path);
         restore(from, node, path, copier);
       } else {
-        copier.copy(image(node), path);
+        copier.copy(contentOf(node), path);
       }
     }
   }

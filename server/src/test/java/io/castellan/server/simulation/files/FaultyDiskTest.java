@@ -37,7 +37,7 @@ class FaultyDiskTest {
     }
   }
 
-  private Path restored(String name) throws IOException {
+  private Path createTargetDirectory(String name) throws IOException {
     return Files.createDirectory(scratch.resolve(name));
   }
 
@@ -76,14 +76,14 @@ class FaultyDiskTest {
     }
     DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     replay.advanceTo(replay.end());
-    Path killed = restored("killed");
+    Path killed = createTargetDirectory("killed");
     replay.afterKill(killed);
     assertEquals("forced and not", Files.readString(killed.resolve("log")));
-    Path afterPowerLoss = restored("cut");
+    Path afterPowerLoss = createTargetDirectory("cut");
     replay.afterPowerLoss(afterPowerLoss);
     assertEquals("forced", Files.readString(afterPowerLoss.resolve("log")));
     for (long seed = 0; seed < 50; seed++) {
-      Path torn = restored("torn-" + seed);
+      Path torn = createTargetDirectory("torn-" + seed);
       replay.afterPowerLoss(seed, torn);
       assertTrue(Files.readString(torn.resolve("log")).startsWith("forced"), "seed " + seed);
     }
@@ -100,18 +100,18 @@ class FaultyDiskTest {
     DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     replay.advanceTo(replay.end());
     assertTrue(replay.end() > before);
-    Path afterPowerLoss = restored("cut");
+    Path afterPowerLoss = createTargetDirectory("cut");
     replay.afterPowerLoss(afterPowerLoss);
     assertEquals(new TreeSet<>(List.of("old")), names(afterPowerLoss));
     for (long seed = 0; seed < 50; seed++) {
-      Path torn = restored("torn-" + seed);
+      Path torn = createTargetDirectory("torn-" + seed);
       replay.afterPowerLoss(seed, torn);
       assertEquals(1, names(torn).size(), "a rename must be atomic, seed " + seed);
     }
     fsyncDirectory(disk.root());
     replay = new DiskCrashStateReplayer(disk.journal());
     replay.advanceTo(replay.end());
-    Path after = restored("after");
+    Path after = createTargetDirectory("after");
     replay.afterPowerLoss(after);
     assertEquals(new TreeSet<>(List.of("new")), names(after));
   }
@@ -149,7 +149,7 @@ class FaultyDiskTest {
     FaultyDisk disk = disk();
     Files.writeString(disk.root().resolve("d/file"), "after");
     DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
-    Path afterPowerLoss = restored("cut");
+    Path afterPowerLoss = createTargetDirectory("cut");
     replay.afterPowerLoss(afterPowerLoss);
     assertEquals("before", Files.readString(afterPowerLoss.resolve("d/file")));
   }

@@ -19,7 +19,7 @@ public final class SimulatedDiskChangeJournal {
   private final List<SimulatedDiskChange> changes = new ArrayList<>();
   private final SimulatedDirectoryTree tree = new SimulatedDirectoryTree();
   private final Map<Integer, Path> paths = new HashMap<>();
-  private int nodes = 1;
+  private int nextNode = 1;
   private final int beginning;
 
   SimulatedDiskChangeJournal(Path root) throws IOException {
@@ -93,7 +93,7 @@ public final class SimulatedDiskChangeJournal {
   }
 
   private void addEntry(Path path, boolean isDirectory) {
-    int node = nodes++;
+    int node = nextNode++;
     paths.put(node, path);
     record(new SimulatedDiskChange.CreateEntry(parent(path), name(path), node, isDirectory));
   }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Tests ACL validation and permission checks with the built-in authentication schemes. */
 class ZkAclCheckerTest {
   private static final int ALL = 31;
-  private static final ZkAclChecker RULES =
+  private static final ZkAclChecker CHECKER =
       new ZkAclChecker(
           false,
           new ZkAuthSchemeRegistry(
@@ -61,12 +61,12 @@ class ZkAclCheckerTest {
 
   @Test
   void expandsAuthSchemeToAuthenticatedIds() {
-    List<Id> clientId =
+    List<Id> identities =
         List.of(new Id("ip", "::1"), new Id("digest", "u:h"), new Id("sasl", "bob"));
     assertEquals(
         List.of(new Acl(1, new Id("digest", "u:h")), new Acl(1, new Id("sasl", "bob"))),
-        resolve(List.of(new Acl(1, new Id("auth", "whatever"))), clientId));
-    assertNull(resolve(List.of(new Acl(1, new Id("auth", ""))), clientId.subList(0, 1)));
+        resolve(List.of(new Acl(1, new Id("auth", "whatever"))), identities));
+    assertNull(resolve(List.of(new Acl(1, new Id("auth", ""))), identities.subList(0, 1)));
   }
 
   @Test
@@ -80,10 +80,11 @@ class ZkAclCheckerTest {
   @Test
   void superUserAndSkipAclBypassPermissionChecks() {
     List<Acl> restrictedAcl = List.of(new Acl(ALL, new Id("digest", "a:b")));
-    assertFalse(RULES.allows(restrictedAcl, Permission.READ, List.of(new Id("ip", "::1"))));
-    assertTrue(RULES.allows(restrictedAcl, Permission.READ, List.of(DigestAuthScheme.SUPER)));
+    assertFalse(CHECKER.allows(restrictedAcl, Permission.READ, List.of(new Id("ip", "::1"))));
+    assertTrue(CHECKER.allows(restrictedAcl, Permission.READ, List.of(DigestAuthScheme.SUPER)));
     // Apache ZooKeeper forwards an X.509 super user in this form.
-    assertTrue(RULES.allows(restrictedAcl, Permission.ADMIN, List.of(new Id("super", "CN=admin"))));
+    assertTrue(
+        CHECKER.allows(restrictedAcl, Permission.ADMIN, List.of(new Id("super", "CN=admin"))));
     assertTrue(
         new ZkAclChecker(true, ZkAuthSchemeRegistry.DEFAULT)
             .allows(restrictedAcl, Permission.READ, List.of()));
@@ -113,14 +114,14 @@ class ZkAclCheckerTest {
   }
 
   private static boolean ipMatches(String clientId, String aclId) {
-    return RULES.allows(
+    return CHECKER.allows(
         List.of(new Acl(ALL, new Id("ip", aclId))),
         Permission.READ,
         List.of(new Id("ip", clientId)));
   }
 
   private static boolean saslMatches(String clientId, String aclId) {
-    return RULES.allows(
+    return CHECKER.allows(
         List.of(new Acl(ALL, new Id("sasl", aclId))),
         Permission.READ,
         List.of(new Id("sasl", clientId)));
@@ -131,7 +132,7 @@ class ZkAclCheckerTest {
   }
 
   private static @Nullable List<Acl> resolve(List<Acl> requested, List<Id> identities) {
-    ZkAclChecker.ResolvedAcl resolved = RULES.resolve(requested, identities, Long.MAX_VALUE);
+    ZkAclChecker.ResolvedAcl resolved = CHECKER.resolve(requested, identities, Long.MAX_VALUE);
     return resolved.error() == KeeperError.OK ? resolved.acl() : null;
   }
 }

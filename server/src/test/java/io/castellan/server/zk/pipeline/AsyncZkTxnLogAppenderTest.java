@@ -30,12 +30,11 @@ class AsyncZkTxnLogAppenderTest {
 
   private final ManualClock clock = new ManualClock();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private final Lane ensemble =
-      new Lane("ensemble", 8, clock, (lane, broken) -> failure.set(broken));
-  private final Lane txnlog = new Lane("txnlog", 8, clock, (lane, broken) -> failure.set(broken));
+  private final Lane ensemble = new Lane("ensemble", 8, clock, (lane, error) -> failure.set(error));
+  private final Lane txnlog = new Lane("txnlog", 8, clock, (lane, error) -> failure.set(error));
   private final BlockingQueue<Thread> fsyncThreads = new LinkedBlockingQueue<>();
 
-  private final AsyncZkTxnLogAppender proxy =
+  private final AsyncZkTxnLogAppender appender =
       new AsyncZkTxnLogAppender(
           ensemble,
           new TxnLogAppender(
@@ -43,11 +42,11 @@ class AsyncZkTxnLogAppenderTest {
               new InstantTxnLog(),
               new ZkSnapshotThresholdPolicy(Integer.MAX_VALUE, 0, limit -> 0),
               new GroupCommitPolicy(ZooFlush.STOCK),
-              new ZooKeeperMetrics().log()),
+              new ZooKeeperMetrics().txnLog()),
           zxid -> {},
           () -> {});
 
-  private final ZabMessageAndTxnFlusher outbound = new ZabMessageAndTxnFlusher(ensemble, proxy);
+  private final ZabMessageAndTxnFlusher flusher = new ZabMessageAndTxnFlusher(ensemble, appender);
   private long zxid;
 
   private void start() {
@@ -56,7 +55,7 @@ class AsyncZkTxnLogAppenderTest {
   }
 
   @AfterEach
-  void end() {
+  void tearDown() {
     ensemble.close();
     txnlog.close();
     assertNull(failure.get());
@@ -66,9 +65,10 @@ class AsyncZkTxnLogAppenderTest {
   private @Nullable Thread write() throws InterruptedException {
     ErrorTxn txn = ErrorTxn.of(KeeperError.NO_NODE);
     TxnHeader header = new TxnHeader(1, 1, ++zxid, 0, OpCode.ERROR.code());
-    Deque<Runnable> later = new ArrayDeque<>();
-    ensemble.executeInline(() -> proxy.append(new LoggedTxn(header, txn, null)), later::add);
-    later.forEach(Runnable::run);
+    Deque<Runnable> deferredTasks = new ArrayDeque<>();
+    ensemble.executeInline(
+        () -> appender.append(new LoggedTxn(header, txn, null)), deferredTasks::add);
+    deferredTasks.forEach(Runnable::run);
     return fsyncThreads.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
@@ -76,11 +76,11 @@ class AsyncZkTxnLogAppenderTest {
   void standaloneServerFsyncsOnCallingThread() throws Exception {
     start();
     long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-    Thread last = write();
-    while (last != Thread.currentThread() && System.nanoTime() - untilNanos < 0) {
-      last = write();
+    Thread fsyncThread = write();
+    while (fsyncThread != Thread.currentThread() && System.nanoTime() - untilNanos < 0) {
+      fsyncThread = write();
     }
-    assertEquals(Thread.currentThread(), last);
+    assertEquals(Thread.currentThread(), fsyncThread);
   }
 
   /**
@@ -89,11 +89,11 @@ class AsyncZkTxnLogAppenderTest {
    */
   @Test
   void quorumMemberAlwaysFsyncsOnTxnLogThread() throws Exception {
-    outbound.join(new NoOpStepExecutor());
+    flusher.join(new NoOpActionExecutor());
     start();
     for (int i = 0; i < WRITES; i++) {
-      Thread last = write();
-      assertEquals("txnlog", last == null ? "nobody" : last.getName());
+      Thread fsyncThread = write();
+      assertEquals("txnlog", fsyncThread == null ? "nobody" : fsyncThread.getName());
     }
   }
 
@@ -116,7 +116,7 @@ class AsyncZkTxnLogAppenderTest {
   }
 
   /** An action executor that puts the server in quorum mode and does nothing. */
-  private static final class NoOpStepExecutor implements QuorumZabActionExecutor {
+  private static final class NoOpActionExecutor implements QuorumZabActionExecutor {
     @Override
     public boolean begin(ZabAction step, Runnable next) {
       return true;

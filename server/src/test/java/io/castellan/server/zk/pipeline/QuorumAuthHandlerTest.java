@@ -62,13 +62,13 @@ class QuorumAuthHandlerTest {
   }
 
   private static String readInboundHex(EmbeddedChannel channel) {
-    StringBuilder all = new StringBuilder();
+    StringBuilder hex = new StringBuilder();
     ByteBuf next;
     while ((next = channel.readInbound()) != null) {
-      all.append(ByteBufUtil.hexDump(next));
+      hex.append(ByteBufUtil.hexDump(next));
       next.release();
     }
-    return all.toString();
+    return hex.toString();
   }
 
   @Test

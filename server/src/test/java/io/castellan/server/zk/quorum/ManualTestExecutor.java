@@ -30,8 +30,8 @@ final class ManualTestExecutor implements Clock {
   int runUntil(long untilMs) {
     int ran = 0;
     for (; nowMs <= untilMs; nowMs++) {
-      for (int step = lane.runOnce(); step > 0; step = lane.runOnce()) {
-        ran += step;
+      for (int count = lane.runOnce(); count > 0; count = lane.runOnce()) {
+        ran += count;
       }
     }
     nowMs = untilMs;

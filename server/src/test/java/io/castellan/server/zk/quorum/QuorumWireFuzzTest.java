@@ -111,16 +111,16 @@ class QuorumWireFuzzTest implements FuzzTarget {
     }
     ByteBuf in = Unpooled.wrappedBuffer(input);
     Kind kind = KINDS.get(in.readUnsignedByte() % KINDS.size());
-    ByteBuf once;
+    ByteBuf reencoded;
     try {
-      once = reencode(kind, in);
+      reencoded = reencode(kind, in);
     } catch (JuteException rejected) {
       return false;
     }
-    if (once != null && !mayHaveLossyText(once)) {
-      assertEquals(once, reencode(kind, once.duplicate()));
+    if (reencoded != null && !mayHaveLossyText(reencoded)) {
+      assertEquals(reencoded, reencode(kind, reencoded.duplicate()));
     }
-    return once != null;
+    return reencoded != null;
   }
 
   /**

@@ -99,23 +99,23 @@ final class DeterministicZkServer {
     ZooKeeperMetrics metrics = new ZooKeeperMetrics();
     SessionTracker sessions = new SessionTracker(TICK_MS);
     ZkAclChecker acls = new ZkAclChecker(false, ZkAuthSchemeRegistry.DEFAULT);
-    ZkTxnPreparer planner =
+    ZkTxnPreparer preparer =
         new ZkTxnPreparer(
             acls, session -> ZkWritePipeline.check(sessions, session), ZkTxnPreparerConfig.DEFAULT);
     ZkSnapshotScheduler snapshots =
-        new ZkSnapshotScheduler(snapshotLane, snapshotWriter, metrics.store());
+        new ZkSnapshotScheduler(snapshotLane, snapshotWriter, metrics.snapshots());
     ensemble =
         new ZkWritePipeline(
             lane,
             tree,
             sessions,
-            new ZkStandaloneRole(planner, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
+            new ZkStandaloneRole(preparer, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
             new TxnLogAppender(
                 logLane,
                 writer,
                 new ZkSnapshotThresholdPolicy(snapCount, 0, limit -> 0),
                 new GroupCommitPolicy(ZooFlush.STOCK),
-                metrics.log()),
+                metrics.txnLog()),
             snapshots,
             metrics);
     clients =

@@ -28,14 +28,14 @@ class TxnLogFsyncFailureTest {
     var client = openSession();
     client.send(1, OpCode.CREATE, new Create.Request("/kept", null, Acl.OPEN, 0)::write);
     server.runUntilIdle();
-    long kept = server.ensemble.tree().lastZxid();
+    long lastDurableZxid = server.ensemble.tree().lastZxid();
     client.send(2, OpCode.CREATE, new Create.Request("/lost", null, Acl.OPEN, 0)::write);
     client.send(3, OpCode.GET_DATA, new GetData.Request("/lost", false)::write);
     server.failDisk(diskFull);
     assertSame(diskFull, assertThrows(StorageException.class, server::runUntilIdle));
     assertEquals(
         List.of(0), client.errors(), "neither the write nor the read after it gets a response");
-    assertEquals(kept, server.ensemble.tree().lastZxid());
+    assertEquals(lastDurableZxid, server.ensemble.tree().lastZxid());
   }
 
   @Test
@@ -58,8 +58,8 @@ class TxnLogFsyncFailureTest {
     var client = server.connect().open(10_000);
     server.failDisk(diskFull);
     assertThrows(StorageException.class, server::runUntilIdle);
-    Connect.Response none = client.session;
-    assertEquals(null, none);
+    Connect.Response connectResponse = client.session;
+    assertEquals(null, connectResponse);
   }
 
   private DeterministicZkServer.TestClient openSession() {

@@ -43,21 +43,21 @@ class ZkCrashRecoveryTest {
   private record AckedWrites(int creates, int sets) {}
 
   private final TreeMap<Integer, AckedWrites> ackedByStep = new TreeMap<>();
-  private int directories;
+  private int directoryCount;
 
   @Test
   void ackedWritesSurviveCrashAtEveryDiskOperation() throws IOException {
     long seed = 11;
-    FaultyDisk disk = FaultyDisk.over(directory());
+    FaultyDisk disk = FaultyDisk.over(newDirectory());
     runWorkload(disk, seed);
     DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
     for (int step = disk.journal().beginning(); step <= replay.end(); step++) {
       replay.advanceTo(step);
-      Path afterKill = directory();
+      Path afterKill = newDirectory();
       replay.afterKill(afterKill);
       assertAckedWritesRecovered(afterKill, step, "process killed, seed " + seed);
       for (long attempt = 0; attempt < 2; attempt++) {
-        Path afterPowerLoss = directory();
+        Path afterPowerLoss = newDirectory();
         replay.afterPowerLoss(seed * 100 + attempt, afterPowerLoss);
         assertAckedWritesRecovered(
             afterPowerLoss, step, "power loss, seed " + seed + ", attempt " + attempt);
@@ -69,11 +69,11 @@ class ZkCrashRecoveryTest {
 
   @Test
   void ackedWritesSurviveFailureOfAnyDiskOperation() throws IOException {
-    FaultyDisk healthyDisk = FaultyDisk.over(directory());
+    FaultyDisk healthyDisk = FaultyDisk.over(newDirectory());
     runWorkload(healthyDisk, 13);
     long changes = healthyDisk.count(SimulatedFileOperation.changes());
     for (int n = 1; n <= changes; n++) {
-      Path directory = directory();
+      Path directory = newDirectory();
       FaultyDisk disk = FaultyDisk.over(directory);
       disk.failNth(n, SimulatedFileOperation.changes(), FaultyDisk.NO_SPACE);
       ackedByStep.clear();
@@ -86,16 +86,17 @@ class ZkCrashRecoveryTest {
   private void runWorkload(FaultyDisk disk, long seed) {
     Random random = new Random(seed);
     ManualClock clock = new ManualClock();
-    ZnodeTree tree = tree();
-    ZkDataDirectories files;
+    ZnodeTree tree = newTree();
+    ZkDataDirectories dataDirectories;
     try {
-      files = open(disk.root(), clock);
+      dataDirectories = open(disk.root(), clock);
     } catch (StorageException failed) {
       return; // startup failed
     }
     try {
-      files.recover(tree);
-      DeterministicZkServer server = new DeterministicZkServer(clock, files, tree, SNAP_COUNT);
+      dataDirectories.recover(tree);
+      DeterministicZkServer server =
+          new DeterministicZkServer(clock, dataDirectories, tree, SNAP_COUNT);
       var writer = server.connect().open(10_000);
       var other = server.connect().open(10_000);
       run(server, disk, writer, other);
@@ -114,7 +115,7 @@ class ZkCrashRecoveryTest {
       assertTrue(String.valueOf(failed.getMessage()).endsWith(FaultyDisk.NO_SPACE));
     } finally {
       disk.heal();
-      files.close();
+      dataDirectories.close();
     }
   }
 
@@ -143,10 +144,10 @@ class ZkCrashRecoveryTest {
 
   private void assertAckedWritesRecovered(Path directory, int step, String scenario) {
     String description = scenario + ", step " + step;
-    ZnodeTree tree = tree();
+    ZnodeTree tree = newTree();
     ManualClock clock = new ManualClock();
-    try (ZkDataDirectories files = open(directory, clock)) {
-      files.recover(tree);
+    try (ZkDataDirectories dataDirectories = open(directory, clock)) {
+      dataDirectories.recover(tree);
     } catch (StorageException failure) {
       throw new AssertionError(description, failure);
     }
@@ -162,7 +163,7 @@ class ZkCrashRecoveryTest {
     }
   }
 
-  private static ZnodeTree tree() {
+  private static ZnodeTree newTree() {
     return new ZnodeTree(new DataTreeOptions(true, false, false));
   }
 
@@ -187,7 +188,7 @@ class ZkCrashRecoveryTest {
     return ZkDataDirectories.open(disk, clock, new ZooKeeperMetrics());
   }
 
-  private Path directory() throws IOException {
-    return Files.createDirectory(scratch.resolve("" + directories++));
+  private Path newDirectory() throws IOException {
+    return Files.createDirectory(scratch.resolve("" + directoryCount++));
   }
 }

@@ -78,7 +78,7 @@ class ZkRequestHandlerExceptionTest {
     }
 
     @Override
-    public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn planned) {
+    public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn prepared) {
       throw new IllegalStateException("injected failure");
     }
   }

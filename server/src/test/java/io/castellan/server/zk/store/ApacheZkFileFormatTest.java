@@ -67,7 +67,7 @@ class ApacheZkFileFormatTest {
     apacheLog.close();
     try (TxnLog log =
         new TxnLog(
-            layout, ZkTxnLogConfig.DEFAULT, System::nanoTime, new ZooKeeperMetrics().log())) {
+            layout, ZkTxnLogConfig.DEFAULT, System::nanoTime, new ZooKeeperMetrics().txnLog())) {
       txns.forEach(log::append);
       log.fsync(); // the batch fits on one page, so no entry has a marker
     }
@@ -78,7 +78,8 @@ class ApacheZkFileFormatTest {
   @Test
   void apacheReadsCastellanLogAcrossSeveralFiles() throws Exception {
     ZkTxnLogConfig small = new ZkTxnLogConfig(4096, 20_000, true, 1000);
-    try (TxnLog log = new TxnLog(layout, small, System::nanoTime, new ZooKeeperMetrics().log())) {
+    try (TxnLog log =
+        new TxnLog(layout, small, System::nanoTime, new ZooKeeperMetrics().txnLog())) {
       for (long zxid = 1; zxid <= 500; zxid++) {
         log.append(TxnLogFixtures.create(zxid));
         if (zxid % 70 == 0) {
@@ -195,7 +196,7 @@ class ApacheZkFileFormatTest {
     LoggedTxn withDigest = TxnLogFixtures.create(1);
     try (TxnLog log =
         new TxnLog(
-            layout, ZkTxnLogConfig.DEFAULT, System::nanoTime, new ZooKeeperMetrics().log())) {
+            layout, ZkTxnLogConfig.DEFAULT, System::nanoTime, new ZooKeeperMetrics().txnLog())) {
       log.append(new LoggedTxn(withDigest.header(), withDigest.txn(), null));
     }
     try (TxnLogFileReader reader =

@@ -93,7 +93,7 @@ class PreallocatedTxnLogTest {
   }
 
   private TxnLog log() {
-    TxnLog log = new TxnLog(layout, LOG_CONFIG, System::nanoTime, new ZooKeeperMetrics().log());
+    TxnLog log = new TxnLog(layout, LOG_CONFIG, System::nanoTime, new ZooKeeperMetrics().txnLog());
     log.enablePreallocation(executor::add);
     return log;
   }

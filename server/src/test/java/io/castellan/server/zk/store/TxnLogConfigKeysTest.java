@@ -51,17 +51,17 @@ class TxnLogConfigKeysTest {
 
   @Test
   void countsFsyncsSlowerThanWarningThreshold() {
-    assertEquals(0, writeTen(Map.of()).log().slowFsyncCount());
+    assertEquals(0, writeTen(Map.of()).txnLog().slowFsyncCount());
     assertEquals(
         10 + 1, // ten explicit fsyncs plus the one on close
-        writeTen(Map.of("fsync.warningthresholdms", "599")).log().slowFsyncCount());
-    assertEquals(0, writeTen(Map.of("fsync.warningthresholdms", "600")).log().slowFsyncCount());
+        writeTen(Map.of("fsync.warningthresholdms", "599")).txnLog().slowFsyncCount());
+    assertEquals(0, writeTen(Map.of("fsync.warningthresholdms", "600")).txnLog().slowFsyncCount());
   }
 
   @Test
   void skipsFsyncWhenForceSyncIsDisabled() {
     ZooKeeperMetrics metrics = writeTen(Map.of("forceSync", "no", "fsync.warningthresholdms", "0"));
-    assertEquals(0, metrics.log().slowFsyncCount());
+    assertEquals(0, metrics.txnLog().slowFsyncCount());
   }
 
   private ZooKeeperMetrics writeTen(Map<String, String> keys) {

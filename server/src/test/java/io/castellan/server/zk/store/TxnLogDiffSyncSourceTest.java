@@ -101,7 +101,8 @@ class TxnLogDiffSyncSourceTest {
   @Test
   void readsTransactionsAppendedAfterRangeWasOpened() {
     ZkTxnLogConfig config = new ZkTxnLogConfig(1 << 16, 0, true, 1000);
-    try (TxnLog log = new TxnLog(layout, config, System::nanoTime, new ZooKeeperMetrics().log());
+    try (TxnLog log =
+            new TxnLog(layout, config, System::nanoTime, new ZooKeeperMetrics().txnLog());
         TxnLogRangeIterator range = openRangeAfterTwoAppends(log)) {
       assertEquals(2, next(range));
       assertNull(range.next());

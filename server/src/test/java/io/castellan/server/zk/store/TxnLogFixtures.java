@@ -49,7 +49,7 @@ final class TxnLogFixtures {
             layout,
             new ZkTxnLogConfig(0, 0, true, 1000),
             System::nanoTime,
-            new ZooKeeperMetrics().log())) {
+            new ZooKeeperMetrics().txnLog())) {
       for (long zxid = firstZxid; zxid <= lastZxid; zxid++) {
         log.append(txn.apply(zxid));
       }

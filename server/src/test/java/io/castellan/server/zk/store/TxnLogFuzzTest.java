@@ -29,7 +29,7 @@ class TxnLogFuzzTest implements FuzzTarget {
     List<byte[]> seeds = new ArrayList<>();
     for (int count : new int[] {3, history.size()}) {
       ZkTxnLogConfig config = new ZkTxnLogConfig(0, 0, true, 1000);
-      try (TxnLog log = new TxnLog(layout, config, () -> 0, new ZooKeeperMetrics().log())) {
+      try (TxnLog log = new TxnLog(layout, config, () -> 0, new ZooKeeperMetrics().txnLog())) {
         history.subList(0, count).forEach(log::append);
       }
       seeds.add(Files.readAllBytes(layout.log(1)));

@@ -121,14 +121,14 @@ class ZkDataDirectoriesTest {
     for (long digestZxid : new long[] {1, 3}) {
       for (long digest : new long[] {digestOfThree, digestOfThree + 1}) {
         ZnodeTree tree = new ZnodeTree(new DataTreeOptions(true, false, false));
-        DigestVerifyingDataTreeLoader loading = new DigestVerifyingDataTreeLoader(tree);
-        loading.beginLoad(0);
-        loading.loadNode("/", null, Acl.OPEN, new StatPersisted(0, 0, 0, 0, 0, 0, 0, 0, 0));
-        loading.loadDigest(digestZxid, new TxnDigest(TxnDigest.VERSION, digest));
-        loading.endLoad();
+        DigestVerifyingDataTreeLoader loader = new DigestVerifyingDataTreeLoader(tree);
+        loader.beginLoad(0);
+        loader.loadNode("/", null, Acl.OPEN, new StatPersisted(0, 0, 0, 0, 0, 0, 0, 0, 0));
+        loader.loadDigest(digestZxid, new TxnDigest(TxnDigest.VERSION, digest));
+        loader.endLoad();
         assertEquals(0, tree.digestMismatchCount(), "before replay");
         for (long zxid = 1; zxid <= 3; zxid++) {
-          loading.replay(TxnLogFixtures.withoutDigest(zxid));
+          loader.replay(TxnLogFixtures.withoutDigest(zxid));
         }
         boolean agrees = digestZxid == 3 && digest == digestOfThree;
         assertEquals(agrees ? 0 : 1, tree.digestMismatchCount());

@@ -50,18 +50,21 @@ class ZkStorePowerLossTest {
     FaultyDisk disk = FaultyDisk.over(real);
     runWorkload(disk, 0, new Random(seed), 12);
     DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
-    for (int moment = disk.journal().beginning(); moment <= replay.end(); moment++) {
-      replay.advanceTo(moment);
-      Path killed = target();
+    for (int journalPosition = disk.journal().beginning();
+        journalPosition <= replay.end();
+        journalPosition++) {
+      replay.advanceTo(journalPosition);
+      Path killed = newScratchDirectory();
       replay.afterKill(killed);
-      check(killed, moment, "killed, seed " + seed);
-      Path afterPowerCut = target();
-      replay.afterPowerLoss(afterPowerCut);
-      check(afterPowerCut, moment, "power cut, seed " + seed);
+      assertRecoversAcknowledged(killed, journalPosition, "killed, seed " + seed);
+      Path afterPowerLoss = newScratchDirectory();
+      replay.afterPowerLoss(afterPowerLoss);
+      assertRecoversAcknowledged(afterPowerLoss, journalPosition, "power cut, seed " + seed);
       for (long variant = 0; variant < 3; variant++) {
-        Path torn = target();
+        Path torn = newScratchDirectory();
         replay.afterPowerLoss(seed * 1000 + variant, torn);
-        check(torn, moment, "power cut, seed " + seed + ", variant " + variant);
+        assertRecoversAcknowledged(
+            torn, journalPosition, "power cut, seed " + seed + ", variant " + variant);
       }
     }
   }
@@ -72,30 +75,30 @@ class ZkStorePowerLossTest {
    */
   @Test
   void dataRecoveredAfterKillSurvivesLaterPowerLoss() throws IOException {
-    FaultyDisk first = FaultyDisk.over(real);
-    ZkDataDirLayout layout = runWorkload(first, 0, new Random(7), 5);
+    FaultyDisk disk = FaultyDisk.over(real);
+    ZkDataDirLayout layout = runWorkload(disk, 0, new Random(7), 5);
     TxnLog unsynced = open(layout);
     for (long zxid = 1; zxid <= 40; zxid++) {
       unsynced.append(TxnLogFixtures.create(lastAcknowledged(Integer.MAX_VALUE) + zxid));
     }
     // Simulates a process that was killed before its fsync returned.
-    first.failWhen(SimulatedFileOperation.of(Kind.FSYNC), FaultyDisk.INPUT_OUTPUT_ERROR);
+    disk.failWhen(SimulatedFileOperation.of(Kind.FSYNC), FaultyDisk.INPUT_OUTPUT_ERROR);
     assertThrows(StorageException.class, unsynced::fsync);
     unsynced.close();
-    first.heal();
+    disk.heal();
 
     RecordingSnapshotAndTxnVisitor found = new RecordingSnapshotAndTxnVisitor();
     long last = recover(layout, found);
     assertEquals(lastAcknowledged(Integer.MAX_VALUE) + 40, last);
-    int moment = first.journal().now();
-    acknowledged.put(moment, last);
-    runWorkload(first, last, new Random(8), 5);
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(first.journal());
-    for (; moment <= replay.end(); moment++) {
-      replay.advanceTo(moment);
-      Path afterPowerCut = target();
+    int journalPosition = disk.journal().now();
+    acknowledged.put(journalPosition, last);
+    runWorkload(disk, last, new Random(8), 5);
+    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    for (; journalPosition <= replay.end(); journalPosition++) {
+      replay.advanceTo(journalPosition);
+      Path afterPowerCut = newScratchDirectory();
       replay.afterPowerLoss(afterPowerCut);
-      check(afterPowerCut, moment, "after the second run");
+      assertRecoversAcknowledged(afterPowerCut, journalPosition, "after the second run");
     }
   }
 
@@ -104,7 +107,7 @@ class ZkStorePowerLossTest {
   void losesNoAcknowledgedTransactionWhenAnyDiskOperationFails(String reason) throws IOException {
     int changes = countChanges();
     for (int n = 1; n <= changes; n++) {
-      Path directory = target();
+      Path directory = newScratchDirectory();
       FaultyDisk disk = FaultyDisk.over(directory);
       disk.failNth(n, SimulatedFileOperation.changes(), reason);
       acknowledged.clear();
@@ -116,7 +119,7 @@ class ZkStorePowerLossTest {
         assertTrue(text.endsWith(": " + reason) && text.contains(directory.toString()), text);
       }
       disk.heal();
-      check(directory, Integer.MAX_VALUE, "operation " + n + " failed");
+      assertRecoversAcknowledged(directory, Integer.MAX_VALUE, "operation " + n + " failed");
     }
   }
 
@@ -200,7 +203,7 @@ class ZkStorePowerLossTest {
         int count = 1 + random.nextInt(batch % 3 == 0 ? 120 : 5);
         for (int i = 0; i < count; i++) {
           log.append(
-              random.nextInt(20) == 0 ? large(++zxid, random) : TxnLogFixtures.create(++zxid));
+              random.nextInt(20) == 0 ? largeTxn(++zxid, random) : TxnLogFixtures.create(++zxid));
         }
         log.fsync();
         acknowledged.put(disk.journal().now(), zxid);
@@ -216,7 +219,7 @@ class ZkStorePowerLossTest {
   }
 
   /** Returns a transaction that spans several pages and contains runs of zeros. */
-  private static LoggedTxn large(long zxid, Random random) {
+  private static LoggedTxn largeTxn(long zxid, Random random) {
     byte[] data = new byte[3000 + random.nextInt(20_000)];
     for (int i = 0; i < data.length; i += 1 + random.nextInt(300)) {
       data[i] = (byte) random.nextInt();
@@ -228,15 +231,16 @@ class ZkStorePowerLossTest {
   }
 
   private int countChanges() throws IOException {
-    FaultyDisk disk = FaultyDisk.over(target());
+    FaultyDisk disk = FaultyDisk.over(newScratchDirectory());
     disk.clearOperations();
     runWorkload(disk, 0, new Random(5), 6);
     return (int) disk.count(SimulatedFileOperation.changes());
   }
 
-  private void check(Path directory, int moment, String scenario) throws IOException {
-    String description = scenario + ", journal position " + moment;
-    long lastAcked = lastAcknowledged(moment);
+  private void assertRecoversAcknowledged(Path directory, int journalPosition, String scenario)
+      throws IOException {
+    String description = scenario + ", journal position " + journalPosition;
+    long lastAcked = lastAcknowledged(journalPosition);
     RecordingSnapshotAndTxnVisitor sink = new RecordingSnapshotAndTxnVisitor();
     ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     long last;
@@ -255,8 +259,8 @@ class ZkStorePowerLossTest {
         description + ", second recovery");
   }
 
-  private long lastAcknowledged(int moment) {
-    var entry = acknowledged.floorEntry(moment);
+  private long lastAcknowledged(int journalPosition) {
+    var entry = acknowledged.floorEntry(journalPosition);
     return entry == null ? 0 : entry.getValue();
   }
 
@@ -267,14 +271,14 @@ class ZkStorePowerLossTest {
   }
 
   private static TxnLog open(ZkDataDirLayout layout) {
-    return new TxnLog(layout, LOG_CONFIG, System::nanoTime, new ZooKeeperMetrics().log());
+    return new TxnLog(layout, LOG_CONFIG, System::nanoTime, new ZooKeeperMetrics().txnLog());
   }
 
   private static void snapshot(ZkDataDirLayout layout, long zxid) {
     ZkSnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(zxid), ZkSnapshotConfig.DEFAULT);
   }
 
-  private Path target() throws IOException {
+  private Path newScratchDirectory() throws IOException {
     return Files.createDirectory(scratch.resolve("" + restored++));
   }
 }

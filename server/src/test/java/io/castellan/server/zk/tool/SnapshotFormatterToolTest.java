@@ -134,7 +134,7 @@ class SnapshotFormatterToolTest {
     return blocks;
   }
 
-  private static long count(String text, char wanted) {
-    return text.chars().filter(c -> c == wanted).count();
+  private static long count(String text, char target) {
+    return text.chars().filter(c -> c == target).count();
   }
 }

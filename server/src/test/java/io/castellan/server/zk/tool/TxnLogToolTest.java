@@ -59,7 +59,7 @@ class TxnLogToolTest {
             layout,
             new ZkTxnLogConfig(8192, 0, true, 1000),
             System::nanoTime,
-            new ZooKeeperMetrics().log())) {
+            new ZooKeeperMetrics().txnLog())) {
       List.of(
               txn(OpCode.CREATE_SESSION, new CreateSessionTxn(30_000)),
               txn(OpCode.CREATE, new CreateTxn("/p'%,\n}", DATA, TWO_ACLS, false, -3)),

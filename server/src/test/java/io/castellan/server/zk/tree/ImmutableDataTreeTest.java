@@ -24,14 +24,14 @@ class ImmutableDataTreeTest {
   @Test
   void editsDoNotChangeOriginalImage() {
     ImmutableDataTree before = with(ImmutableDataTree.empty(DataTreeOptions.DEFAULT), "/a", "/a/b");
-    DataTreeEditor edit = new DataTreeEditor(before);
-    edit.setData("/a/b", new byte[1], 1, 9, 9);
-    edit.delete("/a/b", 10);
-    edit.create("/c", null, Acl.OPEN, 0, 5, 11, 11);
+    DataTreeEditor editor = new DataTreeEditor(before);
+    editor.setData("/a/b", new byte[1], 1, 9, 9);
+    editor.delete("/a/b", 10);
+    editor.create("/c", null, Acl.OPEN, 0, 5, 11, 11);
     assertNotNull(before.find("/a/b"));
     assertNull(before.find("/c"));
-    assertNull(edit.image().find("/a/b"));
-    assertEquals(before.count(), edit.image().count());
+    assertNull(editor.image().find("/a/b"));
+    assertEquals(before.count(), editor.image().count());
   }
 
   @Test
@@ -83,7 +83,7 @@ class ImmutableDataTreeTest {
     ZnodeChildren children = ZnodeChildren.NONE;
     ZnodeNameHashCollisionTree collisionTree = null;
     for (int i = 0; i < count; i++) {
-      Znode node = node(colliding(i, bits));
+      Znode node = node(collidingName(i, bits));
       children = children.with(node);
       collisionTree = ZnodeNameHashCollisionTree.with(collisionTree, node);
       assertTrue(
@@ -92,23 +92,23 @@ class ImmutableDataTreeTest {
     }
     assertEquals(count, children.count());
     for (int i = 0; i < count; i++) {
-      assertNotNull(children.find(colliding(i, bits)));
+      assertNotNull(children.find(collidingName(i, bits)));
     }
     for (int i = 0; i < count - 1; i++) {
-      Znode node = node(colliding(i, bits));
+      Znode node = node(collidingName(i, bits));
       children = children.without(node);
       collisionTree = ZnodeNameHashCollisionTree.without(collisionTree, node.nameBytes());
       assertNotNull(collisionTree);
       assertTrue(collisionTree.height() <= avlHeight(count - i - 1));
     }
-    assertEquals(List.of(colliding(count - 1, bits)), children.names());
+    assertEquals(List.of(collidingName(count - 1, bits)), children.names());
   }
 
   /**
    * Returns a distinct name made of "Aa" and "BB". All such names of one length have the same hash
    * code.
    */
-  private static String colliding(int number, int bits) {
+  private static String collidingName(int number, int bits) {
     StringBuilder name = new StringBuilder();
     for (int bit = 0; bit < bits; bit++) {
       name.append((number >> bit & 1) == 0 ? "Aa" : "BB");
@@ -135,9 +135,9 @@ class ImmutableDataTreeTest {
     Set<String> hashSet = new HashSet<>(8);
     for (int i = 0; i < 60; i++) {
       String name = "node-" + i * 7919;
-      Znode.Builder draft = Znode.builder(ZnodeNameCodec.of(name, 0, name.length()));
-      draft.czxid = i;
-      children = children.with(draft.build("/", DataTreeOptions.DEFAULT));
+      Znode.Builder builder = Znode.builder(ZnodeNameCodec.of(name, 0, name.length()));
+      builder.czxid = i;
+      children = children.with(builder.build("/", DataTreeOptions.DEFAULT));
       hashSet.add(name);
       assertEquals(List.copyOf(hashSet), children.names());
     }
@@ -180,16 +180,16 @@ class ImmutableDataTreeTest {
       image = with(image, path.toString());
     }
     int[] seen = {0};
-    image.forEach((at, node) -> seen[0]++);
+    image.forEach((visitedPath, node) -> seen[0]++);
     assertEquals(image.count(), seen[0]);
     assertEquals(image.count() - 1, ImmutableDataTree.descendantCount(image.root()));
   }
 
   private static ImmutableDataTree with(ImmutableDataTree image, String... paths) {
-    DataTreeEditor edit = new DataTreeEditor(image);
+    DataTreeEditor editor = new DataTreeEditor(image);
     for (String path : paths) {
-      assertTrue(edit.create(path, null, Acl.OPEN, 0, 1, 1, 1), path);
+      assertTrue(editor.create(path, null, Acl.OPEN, 0, 1, 1, 1), path);
     }
-    return edit.image();
+    return editor.image();
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests building a data tree from the znodes of a snapshot. */
 class SnapshotDataTreeBuilderTest {
-  private static final DataTreeOptions RULES = DataTreeOptions.DEFAULT;
+  private static final DataTreeOptions OPTIONS = DataTreeOptions.DEFAULT;
 
   private final Set<String> nonPersistentPaths = new HashSet<>();
 
@@ -27,10 +27,10 @@ class SnapshotDataTreeBuilderTest {
   void buildsSameTreeAsIndividualCreates(RepetitionInfo info) {
     long seed = info.getCurrentRepetition();
     ImmutableDataTree expected = randomTree(new Random(seed));
-    SnapshotDataTreeBuilder loader =
-        new SnapshotDataTreeBuilder(RULES, (path, node) -> nonPersistentPaths.add(path));
-    expected.forEach((path, node) -> add(loader, path, node));
-    assertTreesEqual(expected, loader.build(), seed);
+    SnapshotDataTreeBuilder builder =
+        new SnapshotDataTreeBuilder(OPTIONS, (path, node) -> nonPersistentPaths.add(path));
+    expected.forEach((path, node) -> add(builder, path, node));
+    assertTreesEqual(expected, builder.build(), seed);
   }
 
   @RepeatedTest(20)
@@ -42,18 +42,18 @@ class SnapshotDataTreeBuilderTest {
     expected.forEach((path, node) -> nodes.add(Map.entry(path, node)));
     Collections.shuffle(nodes, random);
     nodes.sort((a, b) -> Long.compare(depth(a.getKey()), depth(b.getKey())));
-    SnapshotDataTreeBuilder loader =
-        new SnapshotDataTreeBuilder(RULES, (path, node) -> nonPersistentPaths.add(path));
-    nodes.forEach(entry -> add(loader, entry.getKey(), entry.getValue()));
-    assertTreesEqual(expected, loader.build(), seed);
+    SnapshotDataTreeBuilder builder =
+        new SnapshotDataTreeBuilder(OPTIONS, (path, node) -> nonPersistentPaths.add(path));
+    nodes.forEach(entry -> add(builder, entry.getKey(), entry.getValue()));
+    assertTreesEqual(expected, builder.build(), seed);
   }
 
   @Test
   void rejectsZnodeWithoutParent() {
-    SnapshotDataTreeBuilder loader = new SnapshotDataTreeBuilder(RULES, (path, node) -> {});
+    SnapshotDataTreeBuilder builder = new SnapshotDataTreeBuilder(OPTIONS, (path, node) -> {});
     StatPersisted stat = new StatPersisted(1, 1, 1, 1, 0, 0, 0, 0, 1);
-    loader.add("/a", null, Acl.OPEN, stat);
-    assertThrows(IllegalArgumentException.class, () -> loader.add("/b/c", null, Acl.OPEN, stat));
+    builder.add("/a", null, Acl.OPEN, stat);
+    assertThrows(IllegalArgumentException.class, () -> builder.add("/b/c", null, Acl.OPEN, stat));
   }
 
   private void assertTreesEqual(ImmutableDataTree expected, ImmutableDataTree actual, long seed) {
@@ -82,8 +82,8 @@ class SnapshotDataTreeBuilderTest {
     return text;
   }
 
-  private static void add(SnapshotDataTreeBuilder loader, String path, Znode node) {
-    loader.add(path, node.data(), node.acl(), node.statPersisted());
+  private static void add(SnapshotDataTreeBuilder builder, String path, Znode node) {
+    builder.add(path, node.data(), node.acl(), node.statPersisted());
   }
 
   private static long depth(String path) {
@@ -95,7 +95,7 @@ class SnapshotDataTreeBuilderTest {
    * znodes.
    */
   private static ImmutableDataTree randomTree(Random random) {
-    DataTreeEditor edit = new DataTreeEditor(ImmutableDataTree.rootOnly(RULES));
+    DataTreeEditor editor = new DataTreeEditor(ImmutableDataTree.rootOnly(OPTIONS));
     List<String> parents = new ArrayList<>(List.of("/"));
     int count = random.nextInt(3000);
     for (int i = 1; i <= count; i++) {
@@ -112,10 +112,10 @@ class SnapshotDataTreeBuilderTest {
       }
       long owner = random.nextInt(10) == 0 ? 0x123L : 0;
       byte[] data = random.nextBoolean() ? null : new byte[random.nextInt(50)];
-      if (edit.create(path.toString(), data, Acl.OPEN, owner, i, i, i) && owner == 0) {
+      if (editor.create(path.toString(), data, Acl.OPEN, owner, i, i, i) && owner == 0) {
         parents.add(random.nextInt(parents.size() + 1), path.toString());
       }
     }
-    return edit.image();
+    return editor.image();
   }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests adding, triggering and removing watches. */
 class WatchManagerTest {
-  private final WatchManager table = new WatchManager();
+  private final WatchManager watches = new WatchManager();
   private ImmutableDataTree image = ImmutableDataTree.empty(DataTreeOptions.DEFAULT);
   private long zxid;
 
@@ -33,25 +33,25 @@ class WatchManagerTest {
   void deleteFiresOnceForWatcherWithDataAndChildWatch() {
     RecordingWatcher watcher = new RecordingWatcher();
     create("/a");
-    table.addData("/a", watcher);
-    table.addChild("/a", watcher);
-    table.addChild("/", watcher);
+    watches.addData("/a", watcher);
+    watches.addChild("/a", watcher);
+    watches.addChild("/", watcher);
     delete("/a");
     assertEquals(List.of("2 /a", "4 /"), watcher.events);
-    assertEquals(0, table.watchCount());
-    assertEquals(0, table.watcherCount());
+    assertEquals(0, watches.watchCount());
+    assertEquals(0, watches.watcherCount());
   }
 
   @Test
   void watchModesOnSamePathAreIndependent() {
     RecordingWatcher watcher = new RecordingWatcher();
-    table.addData("/a", watcher);
-    table.addPersistent("/a", watcher);
-    table.addRecursive("/a", watcher);
+    watches.addData("/a", watcher);
+    watches.addPersistent("/a", watcher);
+    watches.addRecursive("/a", watcher);
     create("/a");
     assertEquals(List.of("1 /a"), watcher.events);
-    assertTrue(table.hasWatch("/a", watcher, false, WatchMode.PERSISTENT));
-    assertTrue(table.hasWatch("/a", watcher, false, WatchMode.RECURSIVE));
+    assertTrue(watches.hasWatch("/a", watcher, false, WatchMode.PERSISTENT));
+    assertTrue(watches.hasWatch("/a", watcher, false, WatchMode.RECURSIVE));
     create("/a/b");
     // The recursive watch reports the new child, and the persistent watch reports the changed child
     // list.
@@ -61,13 +61,13 @@ class WatchManagerTest {
   @Test
   void overlappingRecursiveWatchesFireOnce() {
     RecordingWatcher watcher = new RecordingWatcher();
-    table.addRecursive("/", watcher);
-    table.addRecursive("/a", watcher);
+    watches.addRecursive("/", watcher);
+    watches.addRecursive("/a", watcher);
     create("/a");
     create("/a/b");
     assertEquals(List.of("1 /a", "1 /a/b"), watcher.events);
-    assertTrue(table.remove("/", watcher, false, WatchMode.RECURSIVE));
-    assertTrue(table.remove("/a", watcher, false, WatchMode.RECURSIVE));
+    assertTrue(watches.remove("/", watcher, false, WatchMode.RECURSIVE));
+    assertTrue(watches.remove("/a", watcher, false, WatchMode.RECURSIVE));
     delete("/a/b");
     assertEquals(2, watcher.events.size());
   }
@@ -77,17 +77,17 @@ class WatchManagerTest {
     List<RecordingWatcher> watchers = new ArrayList<>();
     for (int i = 0; i < 10_000; i++) {
       RecordingWatcher watcher = new RecordingWatcher();
-      table.addData("/crowd", watcher);
+      watches.addData("/crowd", watcher);
       watchers.add(watcher);
     }
-    assertEquals(10_000, table.dataWatchCount());
-    assertEquals(1, table.dataPathCount());
+    assertEquals(10_000, watches.dataWatchCount());
+    assertEquals(1, watches.dataPathCount());
     create("/crowd");
     for (RecordingWatcher watcher : watchers) {
       assertEquals(List.of("1 /crowd"), watcher.events);
     }
-    assertEquals(0, table.dataWatchCount());
-    assertEquals(0, table.dataPathCount());
+    assertEquals(0, watches.dataWatchCount());
+    assertEquals(0, watches.dataPathCount());
   }
 
   @Test
@@ -95,36 +95,36 @@ class WatchManagerTest {
     RecordingWatcher removed = new RecordingWatcher();
     RecordingWatcher remaining = new RecordingWatcher();
     for (RecordingWatcher watcher : List.of(removed, remaining)) {
-      table.addData("/a", watcher);
-      table.addChild("/", watcher);
-      table.addPersistent("/p", watcher);
-      table.addRecursive("/r", watcher);
+      watches.addData("/a", watcher);
+      watches.addChild("/", watcher);
+      watches.addPersistent("/p", watcher);
+      watches.addRecursive("/r", watcher);
     }
-    table.removeAll(removed);
-    assertEquals(1, table.watcherCount());
+    watches.removeAll(removed);
+    assertEquals(1, watches.watcherCount());
     create("/a");
     assertEquals(List.of(), removed.events);
     assertEquals(List.of("1 /a", "4 /"), remaining.events);
-    table.removeAll(remaining);
-    assertEquals(0, table.watchCount());
-    assertEquals(0, table.dataPathCount());
+    watches.removeAll(remaining);
+    assertEquals(0, watches.watchCount());
+    assertEquals(0, watches.dataPathCount());
   }
 
   private void create(String path) {
-    DataTreeEditor edit = new DataTreeEditor(image);
-    assertTrue(edit.create(path, null, Acl.OPEN, 0, 1, ++zxid, 0));
-    fire(edit);
+    DataTreeEditor editor = new DataTreeEditor(image);
+    assertTrue(editor.create(path, null, Acl.OPEN, 0, 1, ++zxid, 0));
+    fire(editor);
   }
 
   private void delete(String path) {
-    DataTreeEditor edit = new DataTreeEditor(image);
-    assertTrue(edit.delete(path, ++zxid));
-    fire(edit);
+    DataTreeEditor editor = new DataTreeEditor(image);
+    assertTrue(editor.delete(path, ++zxid));
+    fire(editor);
   }
 
-  private void fire(DataTreeEditor edit) {
-    DataTreeEditor.EditResult done = edit.finish();
-    image = done.image();
-    done.changes().forEach(change -> table.trigger(change, zxid));
+  private void fire(DataTreeEditor editor) {
+    DataTreeEditor.EditResult result = editor.finish();
+    image = result.image();
+    result.changes().forEach(change -> watches.trigger(change, zxid));
   }
 }

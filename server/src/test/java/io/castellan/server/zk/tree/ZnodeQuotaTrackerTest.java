@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the data tree tracks quota usage. */
 class ZnodeQuotaTrackerTest {
-  private static final String HARD = "count=-1,bytes=-1=;byteHardLimit=20;countHardLimit=4";
+  private static final String HARD_LIMITS = "count=-1,bytes=-1=;byteHardLimit=20;countHardLimit=4";
 
-  private final DataTreeEditor edit =
+  private final DataTreeEditor editor =
       new DataTreeEditor(ImmutableDataTree.empty(DataTreeOptions.DEFAULT));
 
   @Test
@@ -26,10 +26,10 @@ class ZnodeQuotaTrackerTest {
     assertEquals("count=2,bytes=5", stats("/a"));
 
     create("/a/b/c", "6");
-    edit.setData("/a", null, 1, 7, 7);
+    editor.setData("/a", null, 1, 7, 7);
     assertEquals("count=3,bytes=3", stats("/a"));
 
-    edit.delete("/a/b/c", 8);
+    editor.delete("/a/b/c", 8);
     assertEquals("count=2,bytes=2", stats("/a"));
   }
 
@@ -56,17 +56,17 @@ class ZnodeQuotaTrackerTest {
   void stopsTrackingWhenLimitsZnodeIsDeleted() {
     create("/a", "");
     setQuota("/a", "count=9,bytes=9");
-    edit.delete(ZnodeQuotaTracker.limitsPath("/a"), 5);
+    editor.delete(ZnodeQuotaTracker.limitsPath("/a"), 5);
     create("/a/b", "1");
     assertEquals("count=1,bytes=0", stats("/a"));
-    assertNull(ZnodeQuotaUsage.of(edit.image(), "/a/b"));
+    assertNull(ZnodeQuotaUsage.of(editor.image(), "/a/b"));
   }
 
   @Test
   void parsesAndFormatsHardLimits() {
     create("/a", "12345");
-    setQuota("/a", HARD);
-    ZnodeQuotaUsage usage = ZnodeQuotaUsage.of(edit.image(), "/a/anything/below");
+    setQuota("/a", HARD_LIMITS);
+    ZnodeQuotaUsage usage = ZnodeQuotaUsage.of(editor.image(), "/a/anything/below");
     assertNotNull(usage);
     assertEquals(
         new ZnodeQuotaUsage(
@@ -74,7 +74,7 @@ class ZnodeQuotaTrackerTest {
             new ZnodeQuotaUsage.LimitAndUsage(1, -1, 4),
             new ZnodeQuotaUsage.LimitAndUsage(5, -1, 20)),
         usage);
-    assertEquals(HARD, QuotaStatsTrack.parse(bytes(HARD)).toString());
+    assertEquals(HARD_LIMITS, QuotaStatsTrack.parse(bytes(HARD_LIMITS)).toString());
   }
 
   @Test
@@ -95,7 +95,7 @@ class ZnodeQuotaTrackerTest {
     load(tree, "/zookeeper", "");
     load(tree, "/zookeeper/quota", "");
     load(tree, "/zookeeper/quota/a", "");
-    load(tree, ZnodeQuotaTracker.limitsPath("/a"), HARD);
+    load(tree, ZnodeQuotaTracker.limitsPath("/a"), HARD_LIMITS);
     load(tree, ZnodeQuotaTracker.statsPath("/a"), "count=77,bytes=77");
     load(tree, "/a", "123");
     load(tree, "/a/b", "4");
@@ -117,11 +117,11 @@ class ZnodeQuotaTrackerTest {
   }
 
   private void create(String path, String data) {
-    edit.create(path, bytes(data), Acl.OPEN, 0, 1, 1, 1);
+    editor.create(path, bytes(data), Acl.OPEN, 0, 1, 1, 1);
   }
 
   private String stats(String path) {
-    return text(edit.image().find(ZnodeQuotaTracker.statsPath(path)));
+    return text(editor.image().find(ZnodeQuotaTracker.statsPath(path)));
   }
 
   private static String text(@Nullable Znode node) {

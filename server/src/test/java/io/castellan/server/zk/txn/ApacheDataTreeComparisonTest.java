@@ -53,7 +53,7 @@ class ApacheDataTreeComparisonTest {
 
   private final ZnodeTree tree = new ZnodeTree(DataTreeOptions.DEFAULT);
   private final OutstandingZnodeChanges pending = new OutstandingZnodeChanges(tree);
-  private final ZkTxnPreparer planner =
+  private final ZkTxnPreparer preparer =
       new ZkTxnPreparer(
           new ZkAclChecker(false, ZkAuthSchemeRegistry.DEFAULT),
           id -> KeeperError.OK,
@@ -67,12 +67,12 @@ class ApacheDataTreeComparisonTest {
   void everyZnodeMatchesApacheDataTree(long seed) throws IOException {
     Random random = new Random(seed);
     for (long session : SESSIONS) {
-      plan(
+      prepare(
           new ZkWriteRequest(
               session, 0, OpCode.CREATE_SESSION, new CreateSession.Request(1), List.of()));
     }
     for (int step = 0; step < STEPS; step++) {
-      plan(request(random));
+      prepare(request(random));
       while (outstanding.size() > random.nextInt(6)) {
         commitOne();
       }
@@ -85,16 +85,16 @@ class ApacheDataTreeComparisonTest {
     }
   }
 
-  private void plan(ZkWriteRequest request) {
+  private void prepare(ZkWriteRequest request) {
     zxid++;
-    outstanding.add(planner.plan(request, pending, zxid, 1_700_000_000_000L + zxid));
+    outstanding.add(preparer.prepare(request, pending, zxid, 1_700_000_000_000L + zxid));
   }
 
   private void commitOne() throws IOException {
-    PreparedZkTxn planned = outstanding.remove();
-    LoggedTxn txn = planned.txn();
-    tree.commit(txn.header(), txn.txn(), planned.result());
-    pending.onCommitted(planned);
+    PreparedZkTxn prepared = outstanding.remove();
+    LoggedTxn txn = prepared.txn();
+    tree.commit(txn.header(), txn.txn(), prepared.result());
+    pending.onCommitted(prepared);
     ByteBuf blob = Unpooled.buffer();
     txn.write(new JuteWriter(blob));
     TxnLogEntry entry = SerializeUtils.deserializeTxn(ByteBufUtil.getBytes(blob));

@@ -39,7 +39,7 @@ class ZkTxnPreparerLimitsTest {
   private final CountingScheme scheme = new CountingScheme();
   private final OutstandingZnodeChanges pending =
       new OutstandingZnodeChanges(new ZnodeTree(DataTreeOptions.DEFAULT));
-  private final ZkTxnPreparer planner =
+  private final ZkTxnPreparer preparer =
       new ZkTxnPreparer(
           new ZkAclChecker(false, new ZkAuthSchemeRegistry(List.of(scheme))),
           session -> KeeperError.OK,
@@ -57,23 +57,24 @@ class ZkTxnPreparerLimitsTest {
         IntStream.rangeClosed(1, ACL_ENTRIES)
             .mapToObj(i -> new Acl(31, new Id(SCHEME, "" + i)))
             .toList();
-    plan(OpCode.CREATE, new Create.Request("/node", null, acl, 0), "");
+    prepare(OpCode.CREATE, new Create.Request("/node", null, acl, 0), "");
 
     MultiTxn allowed =
         assertInstanceOf(
-            MultiTxn.class, plan(OpCode.MULTI, checks("/node", MAX_OPS), "" + ACL_ENTRIES));
+            MultiTxn.class, prepare(OpCode.MULTI, checks("/node", MAX_OPS), "" + ACL_ENTRIES));
     assertEquals(OpCode.CHECK.code(), allowed.parts().get(MAX_OPS - 1).type());
     assertEquals(ACL_ENTRIES, scheme.comparisons);
 
     MultiTxn denied =
-        assertInstanceOf(MultiTxn.class, plan(OpCode.MULTI, checks("/node", 1), "stranger"));
+        assertInstanceOf(MultiTxn.class, prepare(OpCode.MULTI, checks("/node", 1), "stranger"));
     assertEquals(ErrorTxn.of(KeeperError.NO_AUTH), denied.parts().get(0).txn());
   }
 
   @Test
   void rejectsMultiWithTooManyOperations() {
     assertEquals(
-        ErrorTxn.of(KeeperError.BAD_ARGUMENTS), plan(OpCode.MULTI, checks("/", MAX_OPS + 1), ""));
+        ErrorTxn.of(KeeperError.BAD_ARGUMENTS),
+        prepare(OpCode.MULTI, checks("/", MAX_OPS + 1), ""));
   }
 
   @Test
@@ -85,10 +86,10 @@ class ZkTxnPreparerLimitsTest {
             new Create.Request("/bad", null, List.of(new Acl(31, new Id(SCHEME, "throw"))), 0));
     assertEquals(
         ErrorTxn.of(KeeperError.MARSHALLING_ERROR),
-        plan(OpCode.MULTI, new Multi.Request(List.of(good, bad)), ""));
+        prepare(OpCode.MULTI, new Multi.Request(List.of(good, bad)), ""));
     assertNull(pending.image().find("/good"));
 
-    plan(OpCode.MULTI, new Multi.Request(List.of(good)), "");
+    prepare(OpCode.MULTI, new Multi.Request(List.of(good)), "");
     assertNotNull(pending.image().find("/good"));
   }
 
@@ -97,9 +98,9 @@ class ZkTxnPreparerLimitsTest {
         Collections.nCopies(count, new Multi.Part(OpCode.CHECK, new Check.Request(path, -1))));
   }
 
-  private Txn plan(OpCode op, Object body, String user) {
+  private Txn prepare(OpCode op, Object body, String user) {
     ZkWriteRequest request = new ZkWriteRequest(1, 0, op, body, List.of(new Id(SCHEME, user)));
-    return planner.plan(request, pending, ++zxid, 0).txn().txn();
+    return preparer.prepare(request, pending, ++zxid, 0).txn().txn();
   }
 
   private static final class CountingScheme implements ZkAuthScheme {

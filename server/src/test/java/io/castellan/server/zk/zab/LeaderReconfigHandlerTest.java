@@ -22,13 +22,13 @@ final class LeaderReconfigHandlerTest {
 
   private static final long SELF = 1;
 
-  private static Membership at(int port, long version) {
+  private static Membership singleServerConfig(int port, long version) {
     return Membership.of(Map.of("server.1", "a:" + port + ":3888")).at(version);
   }
 
   @Test
   void rejectsConfigInWhichAllWeightsAreZero() {
-    Membership last = at(2888, 1);
+    Membership last = singleServerConfig(2888, 1);
     LeaderReconfigHandler handler =
         new LeaderReconfigHandler(
             new QuorumConfigState(last, last, true),
@@ -46,7 +46,7 @@ final class LeaderReconfigHandlerTest {
   void soleVoterRemainsLeaderAfterAddressChange() {
     LeaderReconfigHandler handler =
         new LeaderReconfigHandler(
-            new QuorumConfigState(at(2888, 1), at(2889, 2), true),
+            new QuorumConfigState(singleServerConfig(2888, 1), singleServerConfig(2889, 2), true),
             SELF,
             CONFIG,
             new ConnectedLearnerRegistry(ObserverSyncLimits.DEFAULT));
@@ -55,10 +55,10 @@ final class LeaderReconfigHandlerTest {
             new TxnHeader(7, 1, 2, 0, OpCode.RECONFIG.code()),
             new SetDataTxn("/zookeeper/config", new byte[0], 1),
             null);
-    List<ZabAction> steps = new ArrayList<>();
-    handler.onCommitted(reconfig, new OutstandingProposals(), 0, steps);
+    List<ZabAction> actions = new ArrayList<>();
+    handler.onCommitted(reconfig, new OutstandingProposals(), 0, actions);
     assertTrue(handler.hasResigned());
-    handler.switchLeaderIfDrained(0, 0, steps);
-    assertTrue(steps.contains(new ZabAction.SwitchLeader(SELF)), steps.toString());
+    handler.switchLeaderIfDrained(0, 0, actions);
+    assertTrue(actions.contains(new ZabAction.SwitchLeader(SELF)), actions.toString());
   }
 }

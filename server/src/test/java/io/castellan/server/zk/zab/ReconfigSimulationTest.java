@@ -47,13 +47,13 @@ class ReconfigSimulationTest {
   }
 
   private static SimulatedEnsemble run(
-      long seed, int voters, int observers, InjectedZabBug mutation) {
-    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, mutation, true);
-    FaultInjector nemesis = cluster.nemesis();
+      long seed, int voters, int observers, InjectedZabBug injectedBug) {
+    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, injectedBug, true);
+    FaultInjector faultInjector = cluster.faultInjector();
     cluster.startAll();
-    nemesis.start();
+    faultInjector.start();
     cluster.simulation.runFor(FAULT_PHASE_MS);
-    nemesis.stop();
+    faultInjector.stop();
     cluster.awaitConvergence();
     return cluster;
   }

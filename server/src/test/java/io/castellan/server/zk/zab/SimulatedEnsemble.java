@@ -29,7 +29,7 @@ final class SimulatedEnsemble {
   private static final long DAY_MS = 86_400_000;
 
   final DiscreteEventSimulation simulation;
-  final InjectedZabBug mutation;
+  final InjectedZabBug injectedBug;
   final Membership membership;
   final boolean reconfigures;
   final ZabInvariantChecker checker = new ZabInvariantChecker();
@@ -60,8 +60,8 @@ final class SimulatedEnsemble {
   private boolean writesStopped;
   private boolean faultsStopped;
 
-  SimulatedEnsemble(long seed, int voters, int observers, InjectedZabBug mutation) {
-    this(seed, voters, observers, mutation, false);
+  SimulatedEnsemble(long seed, int voters, int observers, InjectedZabBug injectedBug) {
+    this(seed, voters, observers, injectedBug, false);
   }
 
   /**
@@ -70,10 +70,10 @@ final class SimulatedEnsemble {
    * @param reconfigures whether to issue reconfigs continually
    */
   SimulatedEnsemble(
-      long seed, int voters, int observers, InjectedZabBug mutation, boolean reconfigures) {
+      long seed, int voters, int observers, InjectedZabBug injectedBug, boolean reconfigures) {
     this.simulation = new DiscreteEventSimulation(seed);
     this.reconfigures = reconfigures;
-    this.mutation = mutation;
+    this.injectedBug = injectedBug;
     this.commitLogCount = (int) simulation.between(2, 40);
     this.diskMs = simulation.between(2, 250);
     this.forceSnapshotSync = simulation.chance(0.05);
@@ -120,7 +120,7 @@ final class SimulatedEnsemble {
     return images.size() - 1L;
   }
 
-  FaultInjector nemesis() {
+  FaultInjector faultInjector() {
     return new FaultInjector(simulation, hosts(), links);
   }
 

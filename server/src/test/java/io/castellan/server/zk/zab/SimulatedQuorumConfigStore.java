@@ -83,12 +83,12 @@ final class SimulatedQuorumConfigStore {
     return received.version() > quorumConfig.active().version() ? received : null;
   }
 
-  void write(ZabAction.WriteNextConfig step) {
-    write(NEXT, step.next());
+  void write(ZabAction.WriteNextConfig action) {
+    write(NEXT, action.next());
   }
 
-  void write(ZabAction.ActivateConfig step) {
-    write(ACTIVE, step.active());
+  void write(ZabAction.ActivateConfig action) {
+    write(ACTIVE, action.active());
   }
 
   private void write(String file, Membership membership) {

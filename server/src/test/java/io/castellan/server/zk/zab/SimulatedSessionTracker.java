@@ -33,14 +33,14 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
   private LeaderSessionTracker tracked;
 
   /** The single pending request of each session. */
-  private final Map<Long, Waiting> waiting = new HashMap<>();
+  private final Map<Long, PendingRequest> waiting = new HashMap<>();
 
   /**
    * A pending request.
    *
    * @param cxid the request's cxid, or {@link #REVALIDATE_CXID}
    */
-  private record Waiting(int cxid, Consumer<Boolean> response) {}
+  private record PendingRequest(int cxid, Consumer<Boolean> callback) {}
 
   SimulatedSessionTracker(DiscreteEventSimulation simulation) {
     this.clock =
@@ -55,13 +55,13 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
             return simulation.nowMs();
           }
         };
-    this.tracker = new SessionTracker(SimulatedZabServer.TIMES.tickMs());
+    this.tracker = new SessionTracker(SimulatedZabServer.TIMEOUTS.tickMs());
     this.tracked = new LeaderSessionTrackerAdapter(tracker, clock);
   }
 
   /** Discards all in-memory state, as a process restart does. */
   void restart() {
-    tracker = new SessionTracker(SimulatedZabServer.TIMES.tickMs());
+    tracker = new SessionTracker(SimulatedZabServer.TIMEOUTS.tickMs());
     tracked = new LeaderSessionTrackerAdapter(tracker, clock);
     waiting.clear();
   }
@@ -94,8 +94,8 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
   }
 
   /** Registers a pending request, replacing the session's previous one. */
-  void await(long sessionId, int cxid, Consumer<Boolean> response) {
-    waiting.put(sessionId, new Waiting(cxid, response));
+  void await(long sessionId, int cxid, Consumer<Boolean> callback) {
+    waiting.put(sessionId, new PendingRequest(cxid, callback));
   }
 
   /**
@@ -116,15 +116,15 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
       tracker.remove(sessionId);
       return;
     }
-    boolean done = txn.txn() instanceof CreateSessionTxn || txn.txn() instanceof CreateTxn;
-    respond(sessionId, txn.header().cxid(), done);
+    boolean succeeded = txn.txn() instanceof CreateSessionTxn || txn.txn() instanceof CreateTxn;
+    respond(sessionId, txn.header().cxid(), succeeded);
   }
 
   void respond(long sessionId, int cxid, boolean succeeded) {
-    Waiting client = waiting.get(sessionId);
+    PendingRequest client = waiting.get(sessionId);
     if (client != null && client.cxid == cxid) {
       waiting.remove(sessionId);
-      client.response.accept(succeeded);
+      client.callback.accept(succeeded);
     }
   }
 

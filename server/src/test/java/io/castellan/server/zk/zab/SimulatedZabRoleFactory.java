@@ -19,7 +19,7 @@ record SimulatedZabRoleFactory(
   ZabLeaderRole newLeader(ZnodeTree tree) {
     return new ZabLeaderRole(
         diskState,
-        new ZabLeaderConfig(SimulatedZabServer.TIMES, cluster.forceSnapshotSync, true),
+        new ZabLeaderConfig(SimulatedZabServer.TIMEOUTS, cluster.forceSnapshotSync, true),
         quorumConfig,
         tree,
         committedLog,
@@ -35,7 +35,7 @@ record SimulatedZabRoleFactory(
   ZabFollowerRole newFollower(long leader, DataTreeOptions rules) {
     return new ZabFollowerRole(
         newSync(leader, rules),
-        SimulatedZabServer.TIMES,
+        SimulatedZabServer.TIMEOUTS,
         sessions::takeTouchedSessions,
         cluster.simulation.nowMs());
   }
@@ -43,7 +43,7 @@ record SimulatedZabRoleFactory(
   ZabObserverRole newObserver(long leader, DataTreeOptions rules) {
     return new ZabObserverRole(
         newSync(leader, rules),
-        SimulatedZabServer.TIMES,
+        SimulatedZabServer.TIMEOUTS,
         sessions::takeTouchedSessions,
         cluster.simulation.nowMs());
   }

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * writes that were not fsynced.
  */
 final class SimulatedZabServer implements SimulatedHost.Program {
-  static final QuorumTimeouts TIMES = new QuorumTimeouts(200, 10, 5);
-  private static final FastLeaderElectionTimeouts ELECTION =
+  static final QuorumTimeouts TIMEOUTS = new QuorumTimeouts(200, 10, 5);
+  private static final FastLeaderElectionTimeouts ELECTION_TIMEOUTS =
       new FastLeaderElectionTimeouts(200, 200, 2000);
   private static final long NEVER = -1;
   private static final DataTreeOptions RULES = new DataTreeOptions(true, false, false);
@@ -54,15 +54,15 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private @Nullable FastLeaderElection election;
   private long acceptedEpoch;
   private long currentEpoch;
-  private long term;
+  private long roleGeneration;
   private long servingPeriod;
   private boolean serving;
   private boolean fsyncing;
-  private boolean stepping;
+  private boolean executingActions;
   private boolean leaving;
   private boolean adopting;
   private boolean needsFullSync;
-  private final Deque<ZabAction> steps = new ArrayDeque<>();
+  private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
   SimulatedZabServer(SimulatedEnsemble cluster, int id) {
     this.cluster = cluster;
@@ -71,7 +71,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     this.disk.setMaxLatency(cluster.diskMs);
     this.host = new SimulatedHost(simulation, id, this);
     this.peers = new SimulatedQuorumPeerConnections(cluster, this);
-    boolean skipFsync = cluster.mutation == InjectedZabBug.SKIPS_CONFIG_FSYNC;
+    boolean skipFsync = cluster.injectedBug == InjectedZabBug.SKIPS_CONFIG_FSYNC;
     this.quorumConfig =
         new SimulatedQuorumConfigStore(
             disk, id, cluster.membership, cluster.reconfigures, skipFsync);
@@ -135,8 +135,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   @Override
   public void onStart() {
-    steps.clear();
-    stepping = false;
+    pendingActions.clear();
+    executingActions = false;
     fsyncing = false;
     leaving = false;
     adopting = false;
@@ -152,7 +152,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     // As in ZabEpochFiles, allow for a crash between writing the history and writing currentEpoch.
     currentEpoch = Math.max(readLong("current"), Math.min(logEpoch, acceptedEpoch));
     cluster.checker.onStarted(id(), acceptedEpoch, currentEpoch, tree.lastZxid());
-    election = new FastLeaderElection(id(), candidateState(), ELECTION);
+    election = new FastLeaderElection(id(), candidateState(), ELECTION_TIMEOUTS);
     lookForLeader();
   }
 
@@ -177,7 +177,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   // Election.
 
   private void lookForLeader() {
-    term++;
+    roleGeneration++;
     FastLeaderElection current = Objects.requireNonNull(election);
     execute(current, current.lookForLeader(candidateState(), simulation.nowMs()));
   }
@@ -213,13 +213,14 @@ final class SimulatedZabServer implements SimulatedHost.Program {
         });
   }
 
-  private void execute(FastLeaderElection current, FastLeaderElectionOutput step) {
+  private void execute(FastLeaderElection current, FastLeaderElectionOutput output) {
     if (adopting) {
       return;
     }
-    step.notifications()
+    output
+        .notifications()
         .forEach(notification -> cluster.send(id(), notification.to(), notification.message()));
-    ZabElectionResult result = step.result();
+    ZabElectionResult result = output.result();
     if (result != null) {
       begin(result);
     } else if (current.state() == PeerState.LOOKING) {
@@ -235,7 +236,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   private void begin(ZabElectionResult result) {
-    term++;
+    roleGeneration++;
     simulation.trace("server " + id() + " " + result);
     PeerEpochAndZxidState diskState =
         new PeerEpochAndZxidState(
@@ -254,7 +255,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       case LEADING -> {
         ZabLeaderRole leaderRole = roleFactory.newLeader(tree);
         FastLeaderElection current = Objects.requireNonNull(election);
-        leaderRole.setElectionView(current::historyEpoch, current::wasLookingSince);
+        leaderRole.setElectionView(current::currentEpochOf, current::wasLookingSince);
         role = leaderRole;
         execute(leaderRole.begin(simulation.nowMs(), host.nowMs()));
       }
@@ -275,24 +276,26 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       }
       case LOOKING -> throw new IllegalStateException("result: LOOKING");
     }
-    tick(term);
+    tick(roleGeneration);
   }
 
-  private void tick(long startTerm) {
+  private void tick(long startGeneration) {
     host.after(
-        TIMES.heartbeatMs(),
+        TIMEOUTS.heartbeatMs(),
         () -> {
-          if (startTerm == term) {
+          if (startGeneration == roleGeneration) {
             execute(role.onTick(simulation.nowMs()));
             expireSessions();
-            tick(startTerm);
+            tick(startGeneration);
           }
         });
   }
 
   private void expireSessions() {
     if (isServingLeader()) {
-      sessions.expire().forEach(end -> execute(role.onRequest(end, host.nowMs())));
+      sessions
+          .expire()
+          .forEach(closeRequest -> execute(role.onRequest(closeRequest, host.nowMs())));
     }
   }
 
@@ -317,88 +320,90 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   // Execution of Zab actions.
 
-  private void execute(List<ZabAction> newSteps) {
-    if (cluster.mutation == InjectedZabBug.WRITES_EPOCH_BEFORE_HISTORY) {
-      newSteps.stream().filter(s -> s instanceof ZabAction.WriteCurrentEpoch).forEach(steps::add);
-      newSteps.stream()
+  private void execute(List<ZabAction> newActions) {
+    if (cluster.injectedBug == InjectedZabBug.WRITES_EPOCH_BEFORE_HISTORY) {
+      newActions.stream()
+          .filter(s -> s instanceof ZabAction.WriteCurrentEpoch)
+          .forEach(pendingActions::add);
+      newActions.stream()
           .filter(s -> !(s instanceof ZabAction.WriteCurrentEpoch))
-          .forEach(steps::add);
+          .forEach(pendingActions::add);
     } else {
-      steps.addAll(newSteps);
+      pendingActions.addAll(newActions);
     }
-    if (!stepping) {
-      step();
+    if (!executingActions) {
+      executePendingActions();
     }
   }
 
-  private void step() {
-    stepping = true;
-    for (ZabAction next = steps.poll(); next != null; next = steps.poll()) {
+  private void executePendingActions() {
+    executingActions = true;
+    for (ZabAction next = pendingActions.poll(); next != null; next = pendingActions.poll()) {
       if (!tryExecute(next)) {
-        if (cluster.mutation != InjectedZabBug.SENDS_WITHOUT_WAITING) {
+        if (cluster.injectedBug != InjectedZabBug.SENDS_WITHOUT_WAITING) {
           return;
         }
-        ZabAction diskStep = next;
-        host.after(disk.nextLatencyMs(), () -> executeDiskStep(diskStep));
+        ZabAction diskAction = next;
+        host.after(disk.nextLatencyMs(), () -> executeDiskAction(diskAction));
       }
     }
-    stepping = false;
+    executingActions = false;
   }
 
   /** Executes an action. Returns false if it was handed to the disk and later actions must wait. */
-  private boolean tryExecute(ZabAction step) {
-    if (step instanceof ZabAction.LogPlanned planned) {
+  private boolean tryExecute(ZabAction action) {
+    if (action instanceof ZabAction.LogPlanned planned) {
       append(planned.txn().txn());
-    } else if (step instanceof ZabAction.Log log) {
+    } else if (action instanceof ZabAction.Log log) {
       append(log.txn());
-    } else if (step instanceof ZabAction.Commit commit) {
+    } else if (action instanceof ZabAction.Commit commit) {
       commit.txns().forEach(this::apply);
-    } else if (step instanceof ZabAction.Apply apply) {
+    } else if (action instanceof ZabAction.Apply apply) {
       apply(PreparedZkTxn.of(apply.txn(), tree));
-    } else if (step instanceof ZabAction.Send send) {
+    } else if (action instanceof ZabAction.Send send) {
       send.to().forEach(connection -> send(connection, send.message()));
-    } else if (step instanceof ZabAction.DropLearner drop) {
+    } else if (action instanceof ZabAction.DropLearner drop) {
       simulation.trace("server " + id() + " drops a learner: " + drop.reason());
       peers.close(drop.connection());
-    } else if (step instanceof ZabAction.StartServing serve) {
+    } else if (action instanceof ZabAction.StartServing serve) {
       serve(serve);
-    } else if (step instanceof ZabAction.RequireFullSync) {
+    } else if (action instanceof ZabAction.RequireFullSync) {
       needsFullSync = true;
-    } else if (step instanceof ZabAction.LeaveRole leave) {
+    } else if (action instanceof ZabAction.LeaveRole leave) {
       leave(leave.reason());
-    } else if (step instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
+    } else if (action instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
       leave("the leader has stale epoch " + staleEpoch.epoch());
-    } else if (step instanceof ZabAction.SearchTxnLog search) {
+    } else if (action instanceof ZabAction.SearchTxnLog search) {
       host.after(
           disk.nextLatencyMs(),
           () -> execute(role.onLogSearched(search.connection(), isLogged(search.zxid()))));
-    } else if (step instanceof ZabAction.SendFromTxnLog part) {
+    } else if (action instanceof ZabAction.SendFromTxnLog sendFromLog) {
       cluster.checker.txnLogSyncs++;
       for (LoggedTxn txn : List.copyOf(disk.log())) {
-        if (txn.zxid() > part.afterZxid() && txn.zxid() < part.untilZxid()) {
-          send(part.connection(), new ZabMessage.Proposal(txn));
-          send(part.connection(), new ZabMessage.Commit(txn.zxid()));
+        if (txn.zxid() > sendFromLog.afterZxid() && txn.zxid() < sendFromLog.untilZxid()) {
+          send(sendFromLog.connection(), new ZabMessage.Proposal(txn));
+          send(sendFromLog.connection(), new ZabMessage.Commit(txn.zxid()));
         }
       }
-    } else if (step instanceof ZabAction.SwitchLeader switchLeader) {
+    } else if (action instanceof ZabAction.SwitchLeader switchLeader) {
       switchLeader(switchLeader.leader());
-    } else if (step instanceof ZabAction.Fsync
-        && cluster.mutation == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
+    } else if (action instanceof ZabAction.Fsync
+        && cluster.injectedBug == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
       return true;
-    } else if (step instanceof ZabAction.SessionRevalidated checked) {
+    } else if (action instanceof ZabAction.SessionRevalidated revalidated) {
       sessions.respond(
-          checked.sessionId(), SimulatedSessionTracker.REVALIDATE_CXID, checked.valid());
-    } else if (!(step instanceof ZabAction.SyncDone)) {
-      if (cluster.mutation == InjectedZabBug.SENDS_WITHOUT_WAITING) {
+          revalidated.sessionId(), SimulatedSessionTracker.REVALIDATE_CXID, revalidated.valid());
+    } else if (!(action instanceof ZabAction.SyncDone)) {
+      if (cluster.injectedBug == InjectedZabBug.SENDS_WITHOUT_WAITING) {
         return false;
       }
-      ZabAction diskStep = step;
+      ZabAction diskAction = action;
       host.after(
           disk.nextLatencyMs(),
           () -> {
-            executeDiskStep(diskStep);
-            if (!(diskStep instanceof ZabAction.Fsync)) {
-              step();
+            executeDiskAction(diskAction);
+            if (!(diskAction instanceof ZabAction.Fsync)) {
+              executePendingActions();
             }
           });
       return false;
@@ -406,28 +411,33 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return true;
   }
 
-  private void executeDiskStep(ZabAction step) {
-    if (step instanceof ZabAction.WriteAcceptedEpoch write) {
+  private void executeDiskAction(ZabAction action) {
+    if (action instanceof ZabAction.WriteAcceptedEpoch write) {
       acceptedEpoch = write.epoch();
       write(
-          "accepted", write.epoch(), cluster.mutation == InjectedZabBug.SKIPS_ACCEPTED_EPOCH_FSYNC);
-    } else if (step instanceof ZabAction.WriteCurrentEpoch write) {
+          "accepted",
+          write.epoch(),
+          cluster.injectedBug == InjectedZabBug.SKIPS_ACCEPTED_EPOCH_FSYNC);
+    } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
       currentEpoch = write.epoch();
-      write("current", write.epoch(), cluster.mutation == InjectedZabBug.SKIPS_CURRENT_EPOCH_FSYNC);
+      write(
+          "current",
+          write.epoch(),
+          cluster.injectedBug == InjectedZabBug.SKIPS_CURRENT_EPOCH_FSYNC);
       maybeCrashSoon();
-    } else if (step instanceof ZabAction.WriteNextConfig proposal) {
+    } else if (action instanceof ZabAction.WriteNextConfig proposal) {
       quorumConfig.write(proposal);
       updateElectionConfig();
-    } else if (step instanceof ZabAction.ActivateConfig activation) {
+    } else if (action instanceof ZabAction.ActivateConfig activation) {
       cluster.checker.configurations.add(activation.active().version());
       quorumConfig.write(activation);
       updateElectionConfig();
-    } else if (step instanceof ZabAction.TruncateTo truncate) {
+    } else if (action instanceof ZabAction.TruncateTo truncate) {
       truncate(truncate.zxid());
-    } else if (step instanceof ZabAction.InstallSnapshot install) {
+    } else if (action instanceof ZabAction.InstallSnapshot install) {
       install(install.image());
-    } else if (step instanceof ZabAction.Fsync) {
-      disk.fsync(host, this::step);
+    } else if (action instanceof ZabAction.Fsync) {
+      disk.fsync(host, this::executePendingActions);
     }
   }
 
@@ -436,7 +446,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
    * briefly, and would otherwise take too many seeds to find.
    */
   private void maybeCrashSoon() {
-    if (cluster.mutation != InjectedZabBug.NONE && simulation.chance(0.2)) {
+    if (cluster.injectedBug != InjectedZabBug.NONE && simulation.chance(0.2)) {
       host.after(disk.nextLatencyMs(), () -> cluster.crashUnlessFaultsStopped(host));
     }
   }
@@ -457,10 +467,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   private void append(LoggedTxn txn) {
     disk.append(txn);
-    if (cluster.mutation == InjectedZabBug.ACKS_BEFORE_FSYNC) {
+    if (cluster.injectedBug == InjectedZabBug.ACKS_BEFORE_FSYNC) {
       host.after(0, () -> execute(role.onFsynced(txn.zxid())));
     }
-    if (!serving && cluster.mutation == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
+    if (!serving && cluster.injectedBug == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
       return; // the injected bug: the history is not fsynced until the next client write
     }
     fsync();
@@ -503,7 +513,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   private void truncate(long zxid) {
     cluster.checker.onTruncated(id(), zxid);
-    if (cluster.mutation == InjectedZabBug.SKIPS_LOG_TRUNCATION) {
+    if (cluster.injectedBug == InjectedZabBug.SKIPS_LOG_TRUNCATION) {
       ZnodeTree truncated = newTree();
       disk.log().stream().filter(txn -> txn.zxid() <= zxid).forEach(truncated::apply);
       tree.replaceWith(truncated, truncated.lastZxid());
@@ -519,7 +529,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     needsFullSync = false;
     cluster.checker.onTruncated(id(), image.zxid());
     disk.truncate((int) disk.log().stream().filter(txn -> txn.zxid() <= image.zxid()).count());
-    snapshots.replaceAll(image, cluster.mutation == InjectedZabBug.SKIPS_SNAPSHOT_FSYNC);
+    snapshots.replaceAll(image, cluster.injectedBug == InjectedZabBug.SKIPS_SNAPSHOT_FSYNC);
     disk.truncate(0);
     ZnodeTree loaded = newTree();
     loaded.load(image);
@@ -569,7 +579,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
         "a reconfig designated server " + leader + " as the leader",
         () -> {
           FastLeaderElection current = Objects.requireNonNull(election);
-          term++;
+          roleGeneration++;
           execute(current, current.designateLeader(candidateState(), leader));
         });
   }
@@ -586,26 +596,26 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     leaving = true;
     sessions.dropClients();
     peers.closeAll();
-    term++;
+    roleGeneration++;
     disk.fsync(host, () -> afterLeaving(next));
   }
 
   private void afterLeaving(Runnable next) {
-    List<ZabAction> left =
-        cluster.mutation == InjectedZabBug.VOTES_BELOW_LAST_LOGGED_ZXID
+    List<ZabAction> finalActions =
+        cluster.injectedBug == InjectedZabBug.VOTES_BELOW_LAST_LOGGED_ZXID
             ? List.of()
             : role.onRoleEnded();
     role = new ZabLookingRole();
     serving = false;
-    execute(left);
+    execute(finalActions);
     execute(List.of(new ZabAction.Fsync()));
-    afterSteps(() -> onLeft(next));
+    afterPendingActions(() -> onLeft(next));
   }
 
   /** Runs the task after all pending actions have been executed. */
-  private void afterSteps(Runnable task) {
-    if (stepping) {
-      host.after(1, () -> afterSteps(task));
+  private void afterPendingActions(Runnable task) {
+    if (executingActions) {
+      host.after(1, () -> afterPendingActions(task));
     } else {
       task.run();
     }

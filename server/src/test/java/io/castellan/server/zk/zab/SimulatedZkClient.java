@@ -112,7 +112,8 @@ final class SimulatedZkClient {
     }
   }
 
-  private void awaitResponse(SimulatedZabServer target, int request, Consumer<Boolean> callback) {
+  private void awaitResponse(
+      SimulatedZabServer target, int requestCxid, Consumer<Boolean> callback) {
     long requestSessionId = sessionId;
     long requestPeriod = servingPeriod;
     waiting = true;
@@ -120,7 +121,7 @@ final class SimulatedZkClient {
         .sessions()
         .await(
             sessionId,
-            request,
+            requestCxid,
             response -> {
               if (requestSessionId == sessionId
                   && server == target
@@ -152,8 +153,8 @@ final class SimulatedZkClient {
     server = null;
   }
 
-  private void checkGuarantees(SimulatedZabServer at) {
-    long zxid = at.tree().lastZxid();
+  private void checkGuarantees(SimulatedZabServer connectedServer) {
+    long zxid = connectedServer.tree().lastZxid();
     assertTrue(
         zxid >= seenZxid,
         () ->
@@ -164,14 +165,18 @@ final class SimulatedZkClient {
                 + " after "
                 + Zxid.hex(seenZxid));
     seenZxid = zxid;
-    if (!at.tree().sessions().containsKey(sessionId)) {
+    if (!connectedServer.tree().sessions().containsKey(sessionId)) {
       return; // the client learns of the expiry when it reconnects
     }
     for (String path : ownedPaths) {
-      Znode node = at.tree().image().find(path);
+      Znode node = connectedServer.tree().image().find(path);
       assertTrue(
           node != null && node.ephemeralOwner() == sessionId,
-          () -> path + " is missing on server " + at.id() + " although its session is alive");
+          () ->
+              path
+                  + " is missing on server "
+                  + connectedServer.id()
+                  + " although its session is alive");
     }
   }
 }

@@ -45,17 +45,17 @@ class ZabFollowerRoleTest {
   }
 
   private List<ZabAction> receive(ZabMessage... messages) {
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     for (ZabMessage message : messages) {
-      steps.addAll(follower.onMessage(ZabRole.LEADER_CONNECTION, message, 0, 0));
+      actions.addAll(follower.onMessage(ZabRole.LEADER_CONNECTION, message, 0, 0));
     }
-    return steps;
+    return actions;
   }
 
-  private static List<Long> acknowledged(List<ZabAction> steps) {
+  private static List<Long> acknowledged(List<ZabAction> actions) {
     List<Long> zxids = new ArrayList<>();
-    for (ZabAction step : steps) {
-      if (step instanceof ZabAction.Send send && send.message() instanceof ZabMessage.Ack ack) {
+    for (ZabAction action : actions) {
+      if (action instanceof ZabAction.Send send && send.message() instanceof ZabMessage.Ack ack) {
         zxids.add(ack.zxid());
       }
     }
@@ -94,7 +94,7 @@ class ZabFollowerRoleTest {
   @Test
   void skipsProposalsAlreadyContainedInSnapshot() {
     ZkSnapshotState state = new ZkSnapshotState(FIRST + 2, Map.of(), new ZnodeTree(RULES).image());
-    List<ZabAction> steps =
+    List<ZabAction> actions =
         receive(
             new ZabMessage.LeaderInfo(1),
             new ZabMessage.Snap(state),
@@ -107,12 +107,13 @@ class ZabFollowerRoleTest {
             new ZabMessage.NewLeader(1, ""),
             new ZabMessage.UpToDate());
 
-    assertEquals(List.of(), steps.stream().filter(ZabAction.LeaveRole.class::isInstance).toList());
+    assertEquals(
+        List.of(), actions.stream().filter(ZabAction.LeaveRole.class::isInstance).toList());
     assertEquals(
         List.of(txn(FIRST + 3)), // the digest is dropped because the snapshot may be fuzzy
-        steps.stream()
+        actions.stream()
             .filter(ZabAction.Log.class::isInstance)
-            .map(step -> ((ZabAction.Log) step).txn())
+            .map(action -> ((ZabAction.Log) action).txn())
             .toList());
   }
 
@@ -143,21 +144,21 @@ class ZabFollowerRoleTest {
             new QuorumTimeouts(2000, 10, 5),
             Map::of,
             0);
-    List<ZabAction> steps = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     for (ZabMessage message :
         List.of(
             new ZabMessage.LeaderInfo(1),
             new ZabMessage.Diff(0),
             new ZabMessage.NewLeader(1, "server.1=a:1:2:observer\nserver.2=b:1:2\nversion=1"),
             new ZabMessage.UpToDate())) {
-      steps.addAll(learner.onMessage(ZabRole.LEADER_CONNECTION, message, 0, 0));
+      actions.addAll(learner.onMessage(ZabRole.LEADER_CONNECTION, message, 0, 0));
     }
 
     assertEquals(
         new ZabAction.LeaveRole("a new config changed the leader or this server's role"),
-        steps.get(steps.size() - 1));
+        actions.get(actions.size() - 1));
     assertEquals(
-        List.of(), steps.stream().filter(ZabAction.StartServing.class::isInstance).toList());
+        List.of(), actions.stream().filter(ZabAction.StartServing.class::isInstance).toList());
   }
 
   /**

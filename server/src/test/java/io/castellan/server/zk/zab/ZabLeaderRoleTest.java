@@ -28,9 +28,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ZabLeaderRoleTest {
-  private static final QuorumTimeouts TIMES = new QuorumTimeouts(200, 10, 5);
+  private static final QuorumTimeouts TIMEOUTS = new QuorumTimeouts(200, 10, 5);
   private static final long LEARNER = 7;
-  private static final long LATE = 8;
+  private static final long LATE_LEARNER = 8;
   private static final long CLIENT = 9;
   private static final long FIRST = Zxid.first(1);
 
@@ -44,13 +44,13 @@ class ZabLeaderRoleTest {
   }
 
   private ZabLeaderRole newLeader(long epochLimitMs, ZnodeTree tree, boolean forceSnapshotSync) {
-    SessionTracker sessions = new SessionTracker(TIMES.tickMs());
+    SessionTracker sessions = new SessionTracker(TIMEOUTS.tickMs());
     sessions.add(CLIENT, 1000, 0);
     ZabLeaderRole leader =
         new ZabLeaderRole(
             new PeerEpochAndZxidState(3, 0, 0, 0, 0, false),
             new ZabLeaderConfig(
-                TIMES, forceSnapshotSync, true, false, epochLimitMs, ObserverSyncLimits.DEFAULT),
+                TIMEOUTS, forceSnapshotSync, true, false, epochLimitMs, ObserverSyncLimits.DEFAULT),
             new QuorumConfigState(MEMBERS, MEMBERS, true),
             tree,
             committedLog,
@@ -64,8 +64,8 @@ class ZabLeaderRoleTest {
     return leader;
   }
 
-  private static boolean leavesRole(List<ZabAction> steps) {
-    return steps.stream().anyMatch(ZabAction.LeaveRole.class::isInstance);
+  private static boolean leavesRole(List<ZabAction> actions) {
+    return actions.stream().anyMatch(ZabAction.LeaveRole.class::isInstance);
   }
 
   /** The timeout is {@code leader.maxTimeToWaitForEpoch}, capped at {@code initLimit}. */
@@ -99,7 +99,7 @@ class ZabLeaderRoleTest {
     return leader.onMessage(connection, message, 0, 0);
   }
 
-  private static ZkWriteRequest session(long id) {
+  private static ZkWriteRequest createSessionRequest(long id) {
     return new ZkWriteRequest(
         id, 0, OpCode.CREATE_SESSION, new CreateSession.Request(1000), List.of());
   }
@@ -114,14 +114,14 @@ class ZabLeaderRoleTest {
     receive(leader, LEARNER, new ZabMessage.AckEpoch(0, 0));
     receive(leader, LEARNER, new ZabMessage.Ack(FIRST));
     tree.beginEpoch(FIRST);
-    leader.onRequest(session(7), 0);
+    leader.onRequest(createSessionRequest(7), 0);
     return leader;
   }
 
   private static List<ZabAction> commit(ZabLeaderRole leader, long zxid) {
-    List<ZabAction> steps = new ArrayList<>(leader.onFsynced(zxid));
-    steps.addAll(receive(leader, LEARNER, new ZabMessage.Ack(zxid)));
-    return steps;
+    List<ZabAction> actions = new ArrayList<>(leader.onFsynced(zxid));
+    actions.addAll(receive(leader, LEARNER, new ZabMessage.Ack(zxid)));
+    return actions;
   }
 
   /** Applying a commit may wait for the disk after the other learners have already received it. */
@@ -133,10 +133,10 @@ class ZabLeaderRoleTest {
     commit(leader, FIRST + 1);
     assertEquals(FIRST, tree.lastZxid());
 
-    receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, 0, 0));
+    receive(leader, LATE_LEARNER, new ZabMessage.LearnerInfo(1, false, 0, 0));
     List<ZabMessage> sent = new ArrayList<>();
-    for (ZabAction step : receive(leader, LATE, new ZabMessage.AckEpoch(0, 0))) {
-      sent.add(((ZabAction.Send) step).message());
+    for (ZabAction action : receive(leader, LATE_LEARNER, new ZabMessage.AckEpoch(0, 0))) {
+      sent.add(((ZabAction.Send) action).message());
     }
     assertEquals(4, sent.size());
     assertEquals(FIRST + 1, ((ZabMessage.Proposal) sent.get(1)).zxid());
@@ -153,10 +153,10 @@ class ZabLeaderRoleTest {
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
     commit(leader, FIRST + 1);
-    receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, 0, 0));
-    List<ZabAction> steps = receive(leader, LATE, new ZabMessage.AckEpoch(0, 0));
-    assertEquals(1, steps.size());
-    assertEquals(LATE, ((ZabAction.DropLearner) steps.get(0)).connection());
+    receive(leader, LATE_LEARNER, new ZabMessage.LearnerInfo(1, false, 0, 0));
+    List<ZabAction> actions = receive(leader, LATE_LEARNER, new ZabMessage.AckEpoch(0, 0));
+    assertEquals(1, actions.size());
+    assertEquals(LATE_LEARNER, ((ZabAction.DropLearner) actions.get(0)).connection());
   }
 
   /**
@@ -169,10 +169,10 @@ class ZabLeaderRoleTest {
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
     Reconfig.Request removeServer = new Reconfig.Request(null, "1", null, -1);
     leader.onRequest(new ZkWriteRequest(CLIENT, 1, OpCode.RECONFIG, removeServer, List.of()), 0);
-    List<ZabAction> steps = commit(leader, FIRST + 2);
+    List<ZabAction> actions = commit(leader, FIRST + 2);
 
     List<Class<?>> kinds = new ArrayList<>();
-    steps.forEach(step -> kinds.add(step.getClass()));
+    actions.forEach(action -> kinds.add(action.getClass()));
     assertEquals(
         List.of(
             ZabAction.Send.class,
@@ -188,12 +188,13 @@ class ZabLeaderRoleTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void stepsDownForLookingVoterWithHigherAcceptedEpoch(boolean looked) {
+  void stepsDownForLookingVoterWithHigherAcceptedEpoch(boolean wasLooking) {
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
-    leader.setElectionView(id -> 0, (id, sinceMs) -> looked && id == 1);
+    leader.setElectionView(id -> 0, (id, sinceMs) -> wasLooking && id == 1);
     assertEquals(
-        looked, leavesRole(receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, 5, 0))));
+        wasLooking,
+        leavesRole(receive(leader, LATE_LEARNER, new ZabMessage.LearnerInfo(1, false, 5, 0))));
   }
 
   /**
@@ -204,17 +205,18 @@ class ZabLeaderRoleTest {
   void dropsLearnerWithImplausibleAcceptedEpoch() {
     ZabLeaderRole leader = newLeader(-1);
     for (long epoch : new long[] {Integer.MAX_VALUE, 1 << 30}) {
-      List<ZabAction> steps = receive(leader, LATE, new ZabMessage.LearnerInfo(1, false, epoch, 0));
+      List<ZabAction> actions =
+          receive(leader, LATE_LEARNER, new ZabMessage.LearnerInfo(1, false, epoch, 0));
       assertEquals(
           List.of(
               new ZabAction.DropLearner(
-                  LATE,
+                  LATE_LEARNER,
                   "the learner's acceptedEpoch "
                       + epoch
                       + " is implausibly high (expected: <= "
                       + (1 << 20)
                       + ")")),
-          steps);
+          actions);
     }
     assertEquals(0, leader.epoch());
   }

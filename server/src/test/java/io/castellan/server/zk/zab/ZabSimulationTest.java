@@ -55,26 +55,26 @@ class ZabSimulationTest {
       mode = EnumSource.Mode.EXCLUDE,
       // SKIPS_CONFIG_FSYNC needs reconfigs; ReconfigSimulationTest covers it
       names = {"NONE", "SKIPS_CONFIG_FSYNC"})
-  void detectsEveryInjectedBug(InjectedZabBug mutation) {
+  void detectsEveryInjectedBug(InjectedZabBug injectedBug) {
     AssertionError found = null;
     for (long seed = 1; seed <= 5L * SEEDS && found == null; seed++) {
       try {
-        run(seed, 3, 1, mutation);
+        run(seed, 3, 1, injectedBug);
       } catch (AssertionError e) {
         found = e;
       }
     }
-    assertNotNull(found, () -> mutation + " was not detected");
+    assertNotNull(found, () -> injectedBug + " was not detected");
   }
 
   private static SimulatedEnsemble run(
-      long seed, int voters, int observers, InjectedZabBug mutation) {
-    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, mutation);
-    FaultInjector nemesis = cluster.nemesis();
+      long seed, int voters, int observers, InjectedZabBug injectedBug) {
+    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, injectedBug);
+    FaultInjector faultInjector = cluster.faultInjector();
     cluster.startAll();
-    nemesis.start();
+    faultInjector.start();
     cluster.simulation.runFor(FAULT_PHASE_MS);
-    nemesis.stop();
+    faultInjector.stop();
     cluster.awaitConvergence();
     return cluster;
   }

@@ -8,7 +8,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class ZkSessionOwnerTrackerTest {
-  private static final long ENDED = 7;
+  private static final long SESSION_ID = 7;
   private static final long FOLLOWER = 3;
 
   private final Set<Long> global = new HashSet<>();
@@ -38,16 +38,16 @@ final class ZkSessionOwnerTrackerTest {
 
   @Test
   void rejectsClosedSessionAsEphemeralOwner() {
-    owners.setOwner(ENDED, FOLLOWER);
+    owners.setOwner(SESSION_ID, FOLLOWER);
     owners.setRequestConnection(FOLLOWER);
     // The createSession is proposed but not yet committed.
-    assertEquals(KeeperError.OK, owners.checkGlobal(ENDED));
-    global.add(ENDED);
-    assertEquals(KeeperError.OK, owners.checkGlobal(ENDED));
-    global.remove(ENDED);
-    owners.remove(ENDED);
+    assertEquals(KeeperError.OK, owners.checkGlobal(SESSION_ID));
+    global.add(SESSION_ID);
+    assertEquals(KeeperError.OK, owners.checkGlobal(SESSION_ID));
+    global.remove(SESSION_ID);
+    owners.remove(SESSION_ID);
     // A write that was in flight when the session closed.
-    assertEquals(KeeperError.OK, owners.check(ENDED));
-    assertEquals(KeeperError.SESSION_EXPIRED, owners.checkGlobal(ENDED));
+    assertEquals(KeeperError.OK, owners.check(SESSION_ID));
+    assertEquals(KeeperError.SESSION_EXPIRED, owners.checkGlobal(SESSION_ID));
   }
 }

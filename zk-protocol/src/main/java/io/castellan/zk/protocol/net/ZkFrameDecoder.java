@@ -34,9 +34,9 @@ public final class ZkFrameDecoder extends ByteToMessageDecoder {
   private State state;
   private int frameBytes = NO_LENGTH;
 
-  private ZkFrameDecoder(int maxFrameBytes, State first) {
+  private ZkFrameDecoder(int maxFrameBytes, State initialState) {
     this.maxFrameBytes = maxFrameBytes;
-    this.state = first;
+    this.state = initialState;
   }
 
   /**
@@ -75,9 +75,9 @@ public final class ZkFrameDecoder extends ByteToMessageDecoder {
       if (in.readableBytes() < Integer.BYTES) {
         return;
       }
-      int first = in.readInt();
+      int lengthOrCommand = in.readInt();
       @Nullable FourLetterWord word =
-          state == State.FIRST_FRAME ? FourLetterWord.fromCode(first) : null;
+          state == State.FIRST_FRAME ? FourLetterWord.fromCode(lengthOrCommand) : null;
       if (word == FourLetterWord.STMK) {
         state = State.TRACE_MASK;
         return;
@@ -87,18 +87,18 @@ public final class ZkFrameDecoder extends ByteToMessageDecoder {
         out.add(word);
         return;
       }
-      if (first < 0 || first > maxFrameBytes) {
+      if (lengthOrCommand < 0 || lengthOrCommand > maxFrameBytes) {
         state = State.DISCARDING;
         throw new CorruptedFrameException(
             "Len error: "
-                + first
+                + lengthOrCommand
                 + " (expected: 0.."
                 + maxFrameBytes
                 + ") from "
                 + ctx.channel().remoteAddress());
       }
       state = State.FRAMES;
-      frameBytes = first;
+      frameBytes = lengthOrCommand;
     }
     if (in.readableBytes() >= frameBytes) {
       out.add(in.readRetainedSlice(frameBytes));

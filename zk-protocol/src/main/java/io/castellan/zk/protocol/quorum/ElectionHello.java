@@ -63,11 +63,11 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
     if (buf.readableBytes() < Long.BYTES) {
       return Long.BYTES;
     }
-    long first = buf.getLong(buf.readerIndex());
-    if (first >= 0) {
+    long idOrVersion = buf.getLong(buf.readerIndex());
+    if (idOrVersion >= 0) {
       return Long.BYTES;
     }
-    Version.fromCode(first);
+    Version.fromCode(idOrVersion);
     if (buf.readableBytes() < FIXED_BYTES) {
       return FIXED_BYTES;
     }
@@ -76,11 +76,11 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
   }
 
   public static ElectionHello read(JuteReader reader) {
-    long first = reader.readLong("sid or version");
-    if (first >= 0) {
-      return new ElectionHello(null, first, List.of());
+    long idOrVersion = reader.readLong("sid or version");
+    if (idOrVersion >= 0) {
+      return new ElectionHello(null, idOrVersion, List.of());
     }
-    Version version = Version.fromCode(first);
+    Version version = Version.fromCode(idOrVersion);
     long serverId = reader.readLong("sid");
     checkAddressLength(reader.peekInt("address length"));
     String text = reader.readString("address");

@@ -96,11 +96,11 @@ final class BrokerChannel {
   }
 
   /** Switches to the broker's new endpoint. A request in flight is resent there. */
-  void onEndpointChanged(BrokerImage moved, InterBrokerClient newClient) {
+  void onEndpointChanged(BrokerImage updatedBroker, InterBrokerClient newClient) {
     boolean wasDown = livenessProbe.isDown();
     livenessProbe.stop();
     client.close();
-    broker = moved;
+    broker = updatedBroker;
     client = newClient;
     livenessProbe = startLivenessProbe(0);
     if (wasDown) {
@@ -109,7 +109,7 @@ final class BrokerChannel {
       lane.execute(
           () -> {
             if (!closed) {
-              listener.onLivenessChanged(moved.id(), false);
+              listener.onLivenessChanged(updatedBroker.id(), false);
             }
           });
     }

@@ -50,9 +50,9 @@ public final class ControllerChannelManager {
      * Reports that a broker's process is down although its session has not expired, or that it is
      * reachable again.
      *
-     * @param gone true if the broker is down
+     * @param down true if the broker is down
      */
-    void onLivenessChanged(int brokerId, boolean gone);
+    void onLivenessChanged(int brokerId, boolean down);
   }
 
   /**
@@ -126,11 +126,11 @@ public final class ControllerChannelManager {
   }
 
   private boolean closeIfStale(BrokerChannel channel) {
-    boolean gone = !channel.usesQueue(queues.all().get(channel.broker().id()));
-    if (gone) {
+    boolean stale = !channel.usesQueue(queues.all().get(channel.broker().id()));
+    if (stale) {
       channel.close();
     }
-    return gone;
+    return stale;
   }
 
   private void ensureChannel(int id, ControllerToBrokerQueue queue) {

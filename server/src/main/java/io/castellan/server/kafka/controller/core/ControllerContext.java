@@ -46,8 +46,8 @@ final class ControllerContext {
     Set<Integer> dataLossSuspects = new HashSet<>(brokers);
     dataLossSuspects.removeIf(
         id -> {
-          BrokerImage known = liveBrokers.get(id);
-          return known == null || !known.possibleDataLoss();
+          BrokerImage broker = liveBrokers.get(id);
+          return broker == null || !broker.possibleDataLoss();
         });
     return dataLossSuspects;
   }

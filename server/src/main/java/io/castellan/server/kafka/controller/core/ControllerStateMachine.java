@@ -352,12 +352,13 @@ public final class ControllerStateMachine {
    * notification.
    */
   public ControllerOutput onIsrChangeNotification(
-      TopicPartition topicPartition, TopicZkSnapshot.VersionedState read) {
+      TopicPartition topicPartition, TopicZkSnapshot.VersionedState stored) {
     return process(
         output ->
             onPartition(
                 topicPartition,
-                partition -> partitionStateMachine.onIsrChangeNotification(partition, read, output),
+                partition ->
+                    partitionStateMachine.onIsrChangeNotification(partition, stored, output),
                 output));
   }
 
@@ -487,8 +488,8 @@ public final class ControllerStateMachine {
 
   /** Returns the epoch of a live broker, or -1 if it is not live. */
   public long brokerEpoch(int broker) {
-    BrokerImage known = context.liveBrokers.get(broker);
-    return known == null ? -1 : known.epoch();
+    BrokerImage liveBroker = context.liveBrokers.get(broker);
+    return liveBroker == null ? -1 : liveBroker.epoch();
   }
 
   /**
@@ -591,10 +592,10 @@ public final class ControllerStateMachine {
       topicWriter.assignTopicId(topic, output);
       return;
     }
-    boolean first = !topic.started;
+    boolean firstStart = !topic.started;
     topic.started = true;
     partitionStateMachine.reconcile(topic, topic.partitions.values(), output);
-    if (first) {
+    if (firstStart) {
       output.markTopicChanged(topic);
       partitionStateMachine.sendStatesToBrokers(topic, context.liveBrokers.keySet(), output);
     }

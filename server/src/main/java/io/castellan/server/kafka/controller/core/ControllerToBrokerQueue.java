@@ -216,7 +216,7 @@ public final class ControllerToBrokerQueue {
       return takeUpdateMetadata(round);
     }
     if (!round.stopReplicas.isEmpty()) {
-      return stops(round);
+      return takeStopReplicas(round);
     }
     return round.unchangedStates.isEmpty() ? null : takeUnchangedStates(round);
   }
@@ -260,7 +260,7 @@ public final class ControllerToBrokerQueue {
    * Takes the replicas that keep their logs first, because older StopReplica versions cannot mix
    * the two kinds.
    */
-  private static StopReplicaBatch stops(Round round) {
+  private static StopReplicaBatch takeStopReplicas(Round round) {
     boolean delete = round.stopReplicas.values().stream().allMatch(StopReplica::delete);
     List<StopReplica> batch =
         round.stopReplicas.values().stream().filter(stop -> stop.delete() == delete).toList();

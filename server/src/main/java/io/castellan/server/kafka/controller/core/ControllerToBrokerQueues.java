@@ -80,13 +80,14 @@ public final class ControllerToBrokerQueues {
   }
 
   private void addTopicUpdate(TopicImage topic) {
-    List<PartitionImage> changed = changed(topics.put(topic.name(), topic), topic);
+    List<PartitionImage> changed = changedPartitions(topics.put(topic.name(), topic), topic);
     if (!changed.isEmpty()) {
       queues.values().forEach(queue -> queue.add(topic, changed));
     }
   }
 
-  private static List<PartitionImage> changed(@Nullable TopicImage before, TopicImage topic) {
+  private static List<PartitionImage> changedPartitions(
+      @Nullable TopicImage before, TopicImage topic) {
     return before == null || !before.id().equals(topic.id())
         ? topic.partitions()
         : topic.partitions().stream()
@@ -100,16 +101,16 @@ public final class ControllerToBrokerQueues {
    * @return the new and restarted brokers
    */
   private Set<Integer> onBrokersChanged(Map<Integer, BrokerImage> brokers) {
-    Set<Integer> changed = new HashSet<>(liveBrokers.keySet());
-    changed.addAll(brokers.keySet());
-    changed.removeIf(id -> liveBrokers.containsKey(id) && brokers.containsKey(id));
-    queues.keySet().removeIf(id -> !isSame(liveBrokers.get(id), brokers.get(id)));
+    Set<Integer> joinedOrLeft = new HashSet<>(liveBrokers.keySet());
+    joinedOrLeft.addAll(brokers.keySet());
+    joinedOrLeft.removeIf(id -> liveBrokers.containsKey(id) && brokers.containsKey(id));
+    queues.keySet().removeIf(id -> !hasSameEpoch(liveBrokers.get(id), brokers.get(id)));
     liveBrokers = brokers;
     queues.values().forEach(ControllerToBrokerQueue::addLiveBrokersUpdate);
     for (TopicImage topic : topics.values()) {
       List<PartitionImage> affected =
           topic.partitions().stream()
-              .filter(partition -> partition.replicas().stream().anyMatch(changed::contains))
+              .filter(partition -> partition.replicas().stream().anyMatch(joinedOrLeft::contains))
               .toList();
       if (!affected.isEmpty()) {
         queues.values().forEach(queue -> queue.add(topic, affected));
@@ -127,7 +128,7 @@ public final class ControllerToBrokerQueues {
     return newBrokers;
   }
 
-  private static boolean isSame(@Nullable BrokerImage before, @Nullable BrokerImage current) {
+  private static boolean hasSameEpoch(@Nullable BrokerImage before, @Nullable BrokerImage current) {
     return before != null && current != null && before.epoch() == current.epoch();
   }
 }

@@ -85,7 +85,7 @@ final class IsrChangeProcessor {
     if (request.leaderEpoch() < state.leaderEpoch()) {
       return ErrorCode.FENCED_LEADER_EPOCH;
     }
-    if (isSame(proposed, state)) {
+    if (hasSameLeaderAndIsr(proposed, state)) {
       return ErrorCode.NONE;
     }
     if (request.partitionEpoch() < partition.version) {
@@ -101,7 +101,8 @@ final class IsrChangeProcessor {
     return areEligible(request, partition, state) ? null : ErrorCode.INELIGIBLE_REPLICA;
   }
 
-  private static boolean isSame(PartitionStateZnode proposed, PartitionStateZnode state) {
+  private static boolean hasSameLeaderAndIsr(
+      PartitionStateZnode proposed, PartitionStateZnode state) {
     return proposed.leader() == state.leader()
         && new HashSet<>(proposed.isr()).equals(new HashSet<>(state.isr()))
         && proposed.recovering() == state.recovering();

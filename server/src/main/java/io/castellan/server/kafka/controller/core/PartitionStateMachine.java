@@ -211,15 +211,15 @@ final class PartitionStateMachine {
   /** Handles an ISR change that a leader wrote directly to ZooKeeper (before KIP-497). */
   void onIsrChangeNotification(
       ControllerPartitionState partition,
-      TopicZkSnapshot.VersionedState read,
+      TopicZkSnapshot.VersionedState stored,
       ControllerOutput output) {
     // If a write is in flight, ignore the notification: the write fails on a version conflict and
     // the state is read then.
     if (partition.pendingState == null
         && partition.state != null
-        && read.version() > partition.version) {
+        && stored.version() > partition.version) {
       partition.changedByLeader = true;
-      applyStoredState(partition, read.state(), read.version(), output);
+      applyStoredState(partition, stored.state(), stored.version(), output);
     }
   }
 

@@ -73,14 +73,14 @@ public record StalledControllerOperation(
     if (state == null || state.leader() == PartitionImage.NO_LEADER) {
       List<Integer> candidates =
           state == null || state.isr().isEmpty() ? partition.assignment.replicas() : state.isr();
-      return offline(Kind.NO_LEADER, candidates, context, partition);
+      return causeIfOffline(Kind.NO_LEADER, candidates, context, partition);
     }
     return partition.assignment.isBeingReassigned()
-        ? offline(Kind.REASSIGNMENT, partition.targetReplicas(), context, partition)
+        ? causeIfOffline(Kind.REASSIGNMENT, partition.targetReplicas(), context, partition)
         : null;
   }
 
-  private static @Nullable Cause offline(
+  private static @Nullable Cause causeIfOffline(
       Kind kind,
       List<Integer> replicas,
       ControllerContext context,

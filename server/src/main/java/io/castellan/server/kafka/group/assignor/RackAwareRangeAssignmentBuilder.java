@@ -94,10 +94,11 @@ final class RackAwareRangeAssignmentBuilder {
    */
   static boolean isRackAwarenessUseful(
       List<AssignorMemberSpec> members, List<Set<String>> preferredRacks) {
-    Set<String> uneven = new HashSet<>();
-    preferredRacks.forEach(uneven::addAll);
-    uneven.removeIf(rack -> preferredRacks.stream().allMatch(names -> names.contains(rack)));
-    return members.stream().anyMatch(member -> uneven.contains(member.rack()))
+    Set<String> partiallyPreferredRacks = new HashSet<>();
+    preferredRacks.forEach(partiallyPreferredRacks::addAll);
+    partiallyPreferredRacks.removeIf(
+        rack -> preferredRacks.stream().allMatch(names -> names.contains(rack)));
+    return members.stream().anyMatch(member -> partiallyPreferredRacks.contains(member.rack()))
         && members.stream()
             .anyMatch(member -> !Objects.equals(member.rack(), members.get(0).rack()));
   }

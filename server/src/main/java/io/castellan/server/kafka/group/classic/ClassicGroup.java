@@ -39,21 +39,20 @@ public final class ClassicGroup implements Group {
    * @param memberIdSuffixes supplies unique suffixes for new member ids
    */
   public ClassicGroup(
-      String id, GroupCoordinatorOptions settings, Supplier<String> memberIdSuffixes, long nowMs) {
-    this.group = new ClassicGroupMetadata(id, settings.initialRebalanceDelayMs(), nowMs);
+      String id, GroupCoordinatorOptions options, Supplier<String> memberIdSuffixes, long nowMs) {
+    this.group = new ClassicGroupMetadata(id, options.initialRebalanceDelayMs(), nowMs);
     this.rebalance = new ClassicRebalanceJoinPhase(group);
-    this.joinProcessor =
-        new ClassicJoinGroupProcessor(group, rebalance, settings, memberIdSuffixes);
+    this.joinProcessor = new ClassicJoinGroupProcessor(group, rebalance, options, memberIdSuffixes);
     this.syncProcessor = new ClassicSyncGroupProcessor(group, rebalance);
   }
 
   /** Restores a group from its stored metadata. Each member starts a full session timeout. */
   public static ClassicGroup restore(
       PersistedClassicGroup stored,
-      GroupCoordinatorOptions settings,
+      GroupCoordinatorOptions options,
       Supplier<String> memberIdSuffixes,
       long nowMs) {
-    ClassicGroup restored = new ClassicGroup(stored.groupId(), settings, memberIdSuffixes, nowMs);
+    ClassicGroup restored = new ClassicGroup(stored.groupId(), options, memberIdSuffixes, nowMs);
     ClassicGroupMetadata group = restored.group;
     group.generation = stored.generation();
     group.protocolType = stored.protocolType();
@@ -105,11 +104,12 @@ public final class ClassicGroup implements Group {
    */
   public long metadataGrowth(ClassicJoinGroupRequest request) {
     String instanceId = request.instanceId();
-    ClassicGroupMember known =
+    ClassicGroupMember existing =
         instanceId == null
             ? group.members.get(request.memberId())
             : group.members.getByInstanceId(instanceId);
-    return request.metadataBytes() - (known == null ? 0 : JoinGroupProtocol.bytes(known.protocols));
+    return request.metadataBytes()
+        - (existing == null ? 0 : JoinGroupProtocol.bytes(existing.protocols));
   }
 
   /** Handles a SyncGroup request. Responds once the leader's assignment is stored. */
@@ -223,7 +223,7 @@ public final class ClassicGroup implements Group {
 
   /** Returns the log record for a group snapshot. */
   public static CoordinatorRecord record(PersistedClassicGroup stored) {
-    return ClassicGroupRecordSerde.group(stored);
+    return ClassicGroupRecordSerde.groupRecord(stored);
   }
 
   /**
@@ -246,13 +246,13 @@ public final class ClassicGroup implements Group {
    */
   public void resumeAfterFailedUpgrade(List<CoordinatorRecord> tombstones, CoordinatorEffects out) {
     replace(tombstones);
-    int restored = group.generation;
+    int generationAtWrite = group.generation;
     group.store(
         Map.of(),
         (error, nowMs, next) -> {
           if (error != ErrorCode.NONE
               && group.state == ClassicGroupState.STABLE
-              && group.generation == restored) {
+              && group.generation == generationAtWrite) {
             rebalance.start(nowMs, next);
           }
         },
@@ -262,13 +262,13 @@ public final class ClassicGroup implements Group {
   /** Returns tombstones for all records that may exist under this group id. */
   public List<CoordinatorRecord> allTombstones() {
     List<CoordinatorRecord> all = new ArrayList<>(group.pendingTombstones);
-    all.add(ClassicGroupRecordSerde.deletedGroup(group.id));
+    all.add(ClassicGroupRecordSerde.groupTombstone(group.id));
     return all;
   }
 
   /** Returns the tombstone for a classic group record. */
   public static CoordinatorRecord tombstone(String groupId) {
-    return ClassicGroupRecordSerde.deletedGroup(groupId);
+    return ClassicGroupRecordSerde.groupTombstone(groupId);
   }
 
   // ---- timers ----

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param memberIdSuffixes supplies unique suffixes for new member ids
  */
 public record ClassicGroupFactory(
-    GroupCoordinatorOptions settings, Supplier<String> memberIdSuffixes) {
+    GroupCoordinatorOptions options, Supplier<String> memberIdSuffixes) {
 
   /** Creates an empty group. */
   public ClassicGroup create(String groupId, long nowMs) {
-    return new ClassicGroup(groupId, settings, memberIdSuffixes, nowMs);
+    return new ClassicGroup(groupId, options, memberIdSuffixes, nowMs);
   }
 
   /** Generates a member id; returns null if it would be too long to store. */
@@ -24,6 +24,6 @@ public record ClassicGroupFactory(
 
   /** Restores a group from its stored metadata. Each member starts a full session timeout. */
   public ClassicGroup restore(PersistedClassicGroup stored, long nowMs) {
-    return ClassicGroup.restore(stored, settings, memberIdSuffixes, nowMs);
+    return ClassicGroup.restore(stored, options, memberIdSuffixes, nowMs);
   }
 }

@@ -65,7 +65,8 @@ final class ClassicGroupMembers {
         .map(JoinGroupProtocol::name)
         .distinct()
         .forEach(
-            name -> protocolCounts.merge(name, delta, (count, more) -> nullIfZero(count + more)));
+            name ->
+                protocolCounts.merge(name, delta, (count, change) -> nullIfZero(count + change)));
   }
 
   private static @Nullable Integer nullIfZero(int count) {
@@ -85,12 +86,12 @@ final class ClassicGroupMembers {
   }
 
   private static boolean haveSameNames(
-      List<JoinGroupProtocol> some, List<JoinGroupProtocol> others) {
-    if (some.size() != others.size()) {
+      List<JoinGroupProtocol> left, List<JoinGroupProtocol> right) {
+    if (left.size() != right.size()) {
       return false;
     }
-    for (int i = 0; i < some.size(); i++) {
-      if (!some.get(i).name().equals(others.get(i).name())) {
+    for (int i = 0; i < left.size(); i++) {
+      if (!left.get(i).name().equals(right.get(i).name())) {
         return false;
       }
     }

@@ -99,25 +99,25 @@ final class ClassicGroupMetadata {
       CoordinatorEffects.CommitCallback whenCommitted,
       CoordinatorEffects out) {
     List<CoordinatorRecord> records = new ArrayList<>(pendingTombstones);
-    records.add(ClassicGroupRecordSerde.group(snapshot(assignments)));
+    records.add(ClassicGroupRecordSerde.groupRecord(snapshot(assignments)));
     write(GroupStateWriteQueue.splitIntoBatches(records), 0, generation, whenCommitted, out);
   }
 
   private void write(
-      List<List<CoordinatorRecord>> parts,
-      int part,
+      List<List<CoordinatorRecord>> batches,
+      int batchIndex,
       int storedGeneration,
       CoordinatorEffects.CommitCallback whenCommitted,
       CoordinatorEffects out) {
     out.append(
-        parts.get(part),
+        batches.get(batchIndex),
         (error, nowMs, next) -> {
-          boolean isLast = part + 1 == parts.size();
+          boolean isLast = batchIndex + 1 == batches.size();
           if (error == ErrorCode.NONE
               && !isLast
               && generation == storedGeneration
               && state != ClassicGroupState.DEAD) {
-            write(parts, part + 1, storedGeneration, whenCommitted, next);
+            write(batches, batchIndex + 1, storedGeneration, whenCommitted, next);
             return;
           }
           if (error == ErrorCode.NONE && isLast) {

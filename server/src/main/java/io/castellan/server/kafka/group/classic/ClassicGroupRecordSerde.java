@@ -19,7 +19,7 @@ public final class ClassicGroupRecordSerde {
 
   private ClassicGroupRecordSerde() {}
 
-  static CoordinatorRecord group(PersistedClassicGroup group) {
+  static CoordinatorRecord groupRecord(PersistedClassicGroup group) {
     List<GroupMetadataRecord.Value.Member> members =
         group.members().stream()
             .map(
@@ -47,7 +47,7 @@ public final class ClassicGroupRecordSerde {
             members));
   }
 
-  static CoordinatorRecord deletedGroup(String groupId) {
+  static CoordinatorRecord groupTombstone(String groupId) {
     return GroupRecordSerde.record(
         KEY_VERSION, new GroupMetadataRecord.Key(groupId), VALUE_VERSION, null);
   }

@@ -27,11 +27,11 @@ final class ClassicGroupSubscriptionParser {
     }
     Set<String> topics = new HashSet<>();
     for (PersistedClassicGroup.StoredMember member : group.members()) {
-      List<String> read = topicsOf(member.subscription().asByteBuf().nioBuffer());
-      if (read == null) {
+      List<String> memberTopics = topicsOf(member.subscription().asByteBuf().nioBuffer());
+      if (memberTopics == null) {
         return null;
       }
-      topics.addAll(read);
+      topics.addAll(memberTopics);
     }
     return topics;
   }

@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
 final class ClassicJoinGroupProcessor {
   private final ClassicGroupMetadata group;
   private final ClassicRebalanceJoinPhase rebalance;
-  private final GroupCoordinatorOptions settings;
+  private final GroupCoordinatorOptions options;
   private final Supplier<String> memberIdSuffixes;
 
   ClassicJoinGroupProcessor(
       ClassicGroupMetadata group,
       ClassicRebalanceJoinPhase rebalance,
-      GroupCoordinatorOptions settings,
+      GroupCoordinatorOptions options,
       Supplier<String> memberIdSuffixes) {
     this.group = group;
     this.rebalance = rebalance;
-    this.settings = settings;
+    this.options = options;
     this.memberIdSuffixes = memberIdSuffixes;
   }
 
@@ -42,7 +42,7 @@ final class ClassicJoinGroupProcessor {
     ErrorCode rejection =
         group.state == ClassicGroupState.DEAD
             ? ErrorCode.COORDINATOR_NOT_AVAILABLE
-            : JoinGroupValidator.validate(request, settings, group);
+            : JoinGroupValidator.validate(request, options, group);
     if (rejection == ErrorCode.GROUP_MAX_SIZE_REACHED) {
       out.respond(
           // the empty member id makes the client discard its id
@@ -239,11 +239,11 @@ final class ClassicJoinGroupProcessor {
     }
   }
 
-  private void swap(ClassicGroupMember out, ClassicGroupMember in) {
-    group.members.remove(out);
-    group.members.add(in);
-    if (out.id.equals(group.leaderId)) {
-      group.leaderId = in.id;
+  private void swap(ClassicGroupMember removed, ClassicGroupMember added) {
+    group.members.remove(removed);
+    group.members.add(added);
+    if (removed.id.equals(group.leaderId)) {
+      group.leaderId = added.id;
     }
   }
 

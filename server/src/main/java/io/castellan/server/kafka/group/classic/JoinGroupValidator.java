@@ -9,14 +9,14 @@ final class JoinGroupValidator {
 
   static ErrorCode validate(
       ClassicJoinGroupRequest request,
-      GroupCoordinatorOptions settings,
+      GroupCoordinatorOptions options,
       ClassicGroupMetadata group) {
     ClassicGroupMembers members = group.members;
-    if (request.sessionTimeoutMs() < settings.minSessionTimeoutMs()
-        || request.sessionTimeoutMs() > settings.maxSessionTimeoutMs()) {
+    if (request.sessionTimeoutMs() < options.minSessionTimeoutMs()
+        || request.sessionTimeoutMs() > options.maxSessionTimeoutMs()) {
       return ErrorCode.INVALID_SESSION_TIMEOUT;
     }
-    if (!acceptsMember(request, settings.maxMembers(), group)) {
+    if (!acceptsMember(request, options.maxMembers(), group)) {
       return ErrorCode.GROUP_MAX_SIZE_REACHED;
     }
     if (request.protocolType().isEmpty() || request.protocols().isEmpty()) {

@@ -158,17 +158,17 @@ public final class GroupStateWriteQueue {
   }
 
   private void write(
-      List<List<CoordinatorRecord>> parts,
-      int part,
+      List<List<CoordinatorRecord>> batches,
+      int batchIndex,
       List<Change> batchChanges,
       List<GroupCoordinatorOperation> operations,
       CoordinatorEffects responses,
       CoordinatorEffects out) {
     out.append(
-        parts.get(part),
+        batches.get(batchIndex),
         (error, nowMs, next) -> {
-          if (error == ErrorCode.NONE && part + 1 < parts.size()) {
-            write(parts, part + 1, batchChanges, operations, responses, next);
+          if (error == ErrorCode.NONE && batchIndex + 1 < batches.size()) {
+            write(batches, batchIndex + 1, batchChanges, operations, responses, next);
             return;
           }
           writing = false;
@@ -179,7 +179,7 @@ public final class GroupStateWriteQueue {
           } else {
             // NOT_ENOUGH_REPLICAS means that nothing was appended, so the log needs no repair. The
             // error may last long, and a repair write would block read-only operations meanwhile.
-            logMayDiverge |= part > 0 || error != ErrorCode.NOT_ENOUGH_REPLICAS;
+            logMayDiverge |= batchIndex > 0 || error != ErrorCode.NOT_ENOUGH_REPLICAS;
             undo(batchChanges);
             ErrorCode rejection = GroupAppendErrorMapper.forModernGroup(error);
             operations.forEach(operation -> operation.reject(rejection, next));
@@ -203,22 +203,22 @@ public final class GroupStateWriteQueue {
 
   /** Splits records into batches that fit the log's size limit, preserving their order. */
   public static List<List<CoordinatorRecord>> splitIntoBatches(List<CoordinatorRecord> records) {
-    List<List<CoordinatorRecord>> parts = new ArrayList<>();
-    List<CoordinatorRecord> part = new ArrayList<>();
+    List<List<CoordinatorRecord>> batches = new ArrayList<>();
+    List<CoordinatorRecord> batch = new ArrayList<>();
     int size = 0;
     for (CoordinatorRecord record : records) {
       byte[] value = record.value();
       int recordSize = record.key().length + (value == null ? 0 : value.length);
-      if (!part.isEmpty() && size + recordSize > MAX_BATCH_BYTES) {
-        parts.add(part);
-        part = new ArrayList<>();
+      if (!batch.isEmpty() && size + recordSize > MAX_BATCH_BYTES) {
+        batches.add(batch);
+        batch = new ArrayList<>();
         size = 0;
       }
-      part.add(record);
+      batch.add(record);
       size += recordSize;
     }
-    parts.add(part);
-    return parts;
+    batches.add(batch);
+    return batches;
   }
 
   /**
@@ -238,16 +238,16 @@ public final class GroupStateWriteQueue {
   }
 
   private void writeFinal(
-      List<List<CoordinatorRecord>> parts,
-      int part,
+      List<List<CoordinatorRecord>> batches,
+      int batchIndex,
       WriteCallback whenWritten,
       List<CoordinatorRecord> repairRecords,
       CoordinatorEffects out) {
     out.append(
-        parts.get(part),
+        batches.get(batchIndex),
         (error, nowMs, next) -> {
-          if (error == ErrorCode.NONE && part + 1 < parts.size()) {
-            writeFinal(parts, part + 1, whenWritten, repairRecords, next);
+          if (error == ErrorCode.NONE && batchIndex + 1 < batches.size()) {
+            writeFinal(batches, batchIndex + 1, whenWritten, repairRecords, next);
             return;
           }
           writing = false;

@@ -56,7 +56,7 @@ public interface ModernGroup extends Group {
    *
    * @return whether the upgrade started, in which case the other group is closed
    */
-  default boolean upgradeFrom(Group before, long nowMs, CoordinatorEffects out) {
+  default boolean upgradeFrom(Group previous, long nowMs, CoordinatorEffects out) {
     return false;
   }
 

@@ -27,7 +27,9 @@ final class ClassicGroupPartitionOwners {
     Owner owner = new Owner(memberId, generation);
     for (TopicIdPartition partition : partitions) {
       owners.merge(
-          partition, owner, (known, later) -> later.generation > known.generation ? later : known);
+          partition,
+          owner,
+          (current, candidate) -> candidate.generation > current.generation ? candidate : current);
     }
   }
 

@@ -75,12 +75,13 @@ public final class ClassicMemberAdapter {
 
   /** Returns whether the request has a protocol that all other classic members support. */
   boolean supportsProtocols(ClassicJoinGroupRequest request) {
-    ConsumerGroupMember.ClassicMetadata existing = classic(request.memberId());
+    ConsumerGroupMember.ClassicMetadata existing = classicMetadata(request.memberId());
     Set<String> existingProtocols = existing == null ? Set.of() : existing.protocolNames();
-    int others = tables.index.classicCount() - (existing == null ? 0 : 1);
+    int otherMemberCount = tables.index.classicCount() - (existing == null ? 0 : 1);
     for (JoinGroupProtocol protocol : request.protocols()) {
       int supporterCount = tables.index.classicProtocolCount(protocol.name());
-      if (supporterCount - (existingProtocols.contains(protocol.name()) ? 1 : 0) == others) {
+      if (supporterCount - (existingProtocols.contains(protocol.name()) ? 1 : 0)
+          == otherMemberCount) {
         return true;
       }
     }
@@ -94,7 +95,7 @@ public final class ClassicMemberAdapter {
   public ClassicSyncGroupResult sync(ClassicSyncGroupRequest request, long nowMs) {
     ErrorCode validationError =
         validateMember(request.memberId(), request.instanceId(), request.generation());
-    ConsumerGroupMember.ClassicMetadata classic = classic(request.memberId());
+    ConsumerGroupMember.ClassicMetadata classic = classicMetadata(request.memberId());
     if (validationError != ErrorCode.NONE || classic == null) {
       return ClassicSyncGroupResult.forError(validationError);
     }
@@ -124,7 +125,7 @@ public final class ClassicMemberAdapter {
   public ErrorCode heartbeat(
       String memberId, @Nullable String instanceId, int generation, long nowMs) {
     ErrorCode validationError = validateMember(memberId, instanceId, generation);
-    ConsumerGroupMember.ClassicMetadata classic = classic(memberId);
+    ConsumerGroupMember.ClassicMetadata classic = classicMetadata(memberId);
     if (validationError != ErrorCode.NONE || classic == null) {
       return validationError;
     }
@@ -172,7 +173,7 @@ public final class ClassicMemberAdapter {
     }
   }
 
-  private ConsumerGroupMember.@Nullable ClassicMetadata classic(String memberId) {
+  private ConsumerGroupMember.@Nullable ClassicMetadata classicMetadata(String memberId) {
     ConsumerGroupMember member = tables.members.get(memberId);
     return member == null ? null : member.classic();
   }
@@ -186,7 +187,7 @@ public final class ClassicMemberAdapter {
     if (!currentMemberId.equals(memberId)) {
       return ErrorCode.FENCED_INSTANCE_ID;
     }
-    if (classic(memberId) == null) {
+    if (classicMetadata(memberId) == null) {
       return ErrorCode.UNKNOWN_MEMBER_ID;
     }
     return generation == tables.current(memberId).epoch()

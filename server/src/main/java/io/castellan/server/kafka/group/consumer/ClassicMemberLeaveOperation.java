@@ -37,7 +37,7 @@ final class ClassicMemberLeaveOperation implements GroupCoordinatorOperation {
     } else if (!memberId.isEmpty() && !memberId.equals(currentMemberId)) {
       outcome = ErrorCode.FENCED_INSTANCE_ID;
     } else {
-      group.remove(currentMemberId);
+      group.removeMember(currentMemberId);
     }
   }
 

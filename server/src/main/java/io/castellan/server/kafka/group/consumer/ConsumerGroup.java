@@ -49,7 +49,7 @@ public final class ConsumerGroup implements ModernGroup {
     this.context = context;
     this.writeQueue =
         new GroupStateWriteQueue(
-            this::assign,
+            this::updateTargetAssignment,
             (nowMs, out) -> {
               onWritten(nowMs, out);
               shardHandle.rescheduleTimer();
@@ -71,7 +71,7 @@ public final class ConsumerGroup implements ModernGroup {
     }
   }
 
-  private void assign(long nowMs) {
+  private void updateTargetAssignment(long nowMs) {
     regexes.removeUnused();
     targetAssigner.update(nowMs);
   }
@@ -147,13 +147,13 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   /** Moves a static member's metadata and assignment to its new member id. */
-  void replaceStaticMember(String previous, String memberId) {
-    ConsumerGroupMember metadata = tables.members.get(previous);
+  void replaceStaticMember(String oldMemberId, String memberId) {
+    ConsumerGroupMember metadata = tables.members.get(oldMemberId);
     if (metadata != null) {
-      ConsumerMemberAssignment current = tables.current(previous);
-      Set<TopicIdPartition> target = tables.target(previous);
-      timeouts.cancelAll(previous);
-      tables.removeMember(previous);
+      ConsumerMemberAssignment current = tables.current(oldMemberId);
+      Set<TopicIdPartition> target = tables.target(oldMemberId);
+      timeouts.cancelAll(oldMemberId);
+      tables.removeMember(oldMemberId);
       tables.members.put(memberId, metadata);
       tables.targetAssignments.put(memberId, target);
       tables.currentAssignments.put(memberId, current.withEpoch(0));
@@ -166,19 +166,19 @@ public final class ConsumerGroup implements ModernGroup {
       ConsumerGroupMember member,
       @Nullable Set<TopicIdPartition> owned,
       boolean subscriptionChanged) {
-    ConsumerAssignmentReconciler reconciliation =
+    ConsumerAssignmentReconciler reconciler =
         new ConsumerAssignmentReconciler(
             tables.targetEpoch.get().epoch(),
             () -> targetAssigner.targetOf(memberId, member),
             owned,
             partition -> tables.index.isFree(partition, memberId));
     ConsumerMemberAssignment after =
-        reconciliation.reconcile(tables.current(memberId), subscriptionChanged);
+        reconciler.reconcile(tables.current(memberId), subscriptionChanged);
     tables.currentAssignments.put(memberId, after);
     return after;
   }
 
-  void remove(String memberId) {
+  void removeMember(String memberId) {
     timeouts.cancelAll(memberId);
     tables.removeMember(memberId);
     targetAssigner.onChange();
@@ -291,8 +291,8 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public boolean upgradeFrom(Group before, long nowMs, CoordinatorEffects out) {
-    return migration.upgradeFrom(before, nowMs, out);
+  public boolean upgradeFrom(Group previous, long nowMs, CoordinatorEffects out) {
+    return migration.upgradeFrom(previous, nowMs, out);
   }
 
   @Override
@@ -349,7 +349,7 @@ public final class ConsumerGroup implements ModernGroup {
     if (!expired.isEmpty() || targetAssigner.wakeAtMs() <= nowMs) {
       writeQueue.submit(
           new MemberExpiryOperation(
-              timeouts, expired, (memberId, removedMs) -> remove(memberId), this::onRollback),
+              timeouts, expired, (memberId, removedMs) -> removeMember(memberId), this::onRollback),
           nowMs,
           out);
     }

@@ -14,39 +14,39 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerGroupMemberIndex {
   private final Map<TopicIdPartition, String> partitionOwners = new HashMap<>();
   private final Map<String, String> idsByInstance = new HashMap<>();
-  private final Map<String, Integer> topics = new TreeMap<>();
-  private final Map<String, Integer> regexes = new TreeMap<>();
-  private final Map<String, Integer> assignors = new TreeMap<>();
-  private final Map<String, Integer> classicProtocols = new HashMap<>();
+  private final Map<String, Integer> topicCounts = new TreeMap<>();
+  private final Map<String, Integer> regexCounts = new TreeMap<>();
+  private final Map<String, Integer> assignorCounts = new TreeMap<>();
+  private final Map<String, Integer> classicProtocolCounts = new HashMap<>();
   private int classicCount;
 
   void onMemberChanged(
       String memberId, @Nullable ConsumerGroupMember before, @Nullable ConsumerGroupMember after) {
     if (before != null) {
-      count(before, -1);
+      updateCounts(before, -1);
       if (before.instanceId() != null) {
         idsByInstance.remove(before.instanceId(), memberId);
       }
     }
     if (after != null) {
-      count(after, 1);
+      updateCounts(after, 1);
       if (after.instanceId() != null) {
         idsByInstance.put(after.instanceId(), memberId);
       }
     }
   }
 
-  private void count(ConsumerGroupMember member, int delta) {
-    member.topics().forEach(topic -> add(topics, topic, delta));
+  private void updateCounts(ConsumerGroupMember member, int delta) {
+    member.topics().forEach(topic -> add(topicCounts, topic, delta));
     if (!member.regex().isEmpty()) {
-      add(regexes, member.regex(), delta);
+      add(regexCounts, member.regex(), delta);
     }
     if (member.assignor() != null) {
-      add(assignors, member.assignor(), delta);
+      add(assignorCounts, member.assignor(), delta);
     }
     if (member.classic() != null) {
       classicCount += delta;
-      member.classic().protocolNames().forEach(name -> add(classicProtocols, name, delta));
+      member.classic().protocolNames().forEach(name -> add(classicProtocolCounts, name, delta));
     }
   }
 
@@ -92,19 +92,19 @@ final class ConsumerGroupMemberIndex {
 
   /** Returns the subscribed topic names, sorted. */
   Set<String> topics() {
-    return topics.keySet();
+    return topicCounts.keySet();
   }
 
   /** Returns the subscribed regular expressions, sorted. */
   Set<String> regexes() {
-    return regexes.keySet();
+    return regexCounts.keySet();
   }
 
   /** Returns the assignor that most members prefer; null if no member specifies one. */
   @Nullable String preferredAssignor() {
     String preferred = null;
     int votes = 0;
-    for (Map.Entry<String, Integer> candidate : assignors.entrySet()) {
+    for (Map.Entry<String, Integer> candidate : assignorCounts.entrySet()) {
       if (candidate.getValue() > votes) {
         preferred = candidate.getKey();
         votes = candidate.getValue();
@@ -115,7 +115,7 @@ final class ConsumerGroupMemberIndex {
 
   /** Returns the number of classic members that support a protocol. */
   int classicProtocolCount(String protocolName) {
-    return classicProtocols.getOrDefault(protocolName, 0);
+    return classicProtocolCounts.getOrDefault(protocolName, 0);
   }
 
   /** Returns the number of members that use the classic protocol. */

@@ -95,9 +95,9 @@ final class ConsumerGroupPersistentState {
   Set<String> subscribedTopics() {
     Set<String> topics = new TreeSet<>(index.topics());
     for (String regex : index.regexes()) {
-      ResolvedRegularExpression found = regexes.get(regex);
-      if (found != null) {
-        topics.addAll(found.topics());
+      ResolvedRegularExpression resolved = regexes.get(regex);
+      if (resolved != null) {
+        topics.addAll(resolved.topics());
       }
     }
     return topics;

@@ -38,7 +38,7 @@ final class ConsumerLeaveOperation implements GroupCoordinatorOperation {
       group.tables.currentAssignments.put(
           memberId, current.withEpoch(ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH));
     } else {
-      group.remove(memberId);
+      group.removeMember(memberId);
     }
   }
 

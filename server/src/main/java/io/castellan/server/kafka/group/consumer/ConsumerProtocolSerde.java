@@ -82,10 +82,10 @@ final class ConsumerProtocolSerde {
   static Set<TopicIdPartition> toTopicIdPartitions(
       List<ConsumerProtocol.TopicPartitions> topics, ClusterImage image) {
     Set<TopicIdPartition> partitions = new HashSet<>();
-    for (ConsumerProtocol.TopicPartitions named : topics) {
-      TopicImage topic = image.topic(named.topic());
+    for (ConsumerProtocol.TopicPartitions topicPartitions : topics) {
+      TopicImage topic = image.topic(topicPartitions.topic());
       if (topic != null && !topic.id().isZero()) {
-        named
+        topicPartitions
             .partitions()
             .forEach(number -> partitions.add(new TopicIdPartition(topic.id(), number)));
       }

@@ -154,10 +154,10 @@ final class ConsumerTargetAssignmentUpdater {
   Set<Uuid> topicsOf(ConsumerGroupMember member, ClusterImage image) {
     Set<Uuid> topics = new HashSet<>();
     member.topics().forEach(name -> addTopic(name, image, topics));
-    ResolvedRegularExpression found =
+    ResolvedRegularExpression resolved =
         member.regex().isEmpty() ? null : tables.regexes.get(member.regex());
-    if (found != null) {
-      found.topics().forEach(name -> addTopic(name, image, topics));
+    if (resolved != null) {
+      resolved.topics().forEach(name -> addTopic(name, image, topics));
     }
     return topics;
   }

@@ -40,8 +40,8 @@ final class GroupProtocolMigration {
   }
 
   /** Starts an online upgrade; see {@link ModernGroup#upgradeFrom}. */
-  boolean upgradeFrom(Group before, long nowMs, CoordinatorEffects out) {
-    if (!(before instanceof ClassicGroup classic)
+  boolean upgradeFrom(Group previous, long nowMs, CoordinatorEffects out) {
+    if (!(previous instanceof ClassicGroup classic)
         || !context.options().migration().allowsUpgrade()
         || !classic.protocolType().equals(group.protocolType())) {
       return false;
@@ -84,7 +84,7 @@ final class GroupProtocolMigration {
     int count = tables.members.rows().size();
     if (count == 0
         || tables.index.classicCount() < count
-        || count > context.classicFactory().settings().maxMembers()
+        || count > context.classicFactory().options().maxMembers()
         || !context.options().migration().allowsDowngrade()) {
       return;
     }

@@ -18,14 +18,14 @@ final class PartitionRackLookup {
   private PartitionRackLookup() {}
 
   static SubscribedTopicMetadata of(Set<Uuid> ids, ClusterImage image) {
-    boolean known = areKnown(image);
+    boolean racksKnown = anyBrokerHasRack(image);
     Map<Uuid, List<Set<String>>> racks = new HashMap<>();
     for (Uuid id : ids) {
       TopicImage topic = image.topic(id);
       if (topic != null) {
         racks.put(
             id,
-            known
+            racksKnown
                 ? topic.partitions().stream().map(partition -> of(partition, image)).toList()
                 : Collections.nCopies(topic.partitions().size(), Set.of()));
       }
@@ -33,7 +33,7 @@ final class PartitionRackLookup {
     return new SubscribedTopicMetadata(racks);
   }
 
-  static boolean areKnown(ClusterImage image) {
+  static boolean anyBrokerHasRack(ClusterImage image) {
     return image.brokers().values().stream().anyMatch(broker -> broker.rack() != null);
   }
 

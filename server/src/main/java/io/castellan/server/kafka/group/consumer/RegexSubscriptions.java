@@ -69,15 +69,15 @@ final class RegexSubscriptions {
 
   /** Returns the error response, or null if a member may subscribe with the expression. */
   @Nullable ConsumerHeartbeatResult validate(String regex) {
-    Set<String> known = tables.index.regexes();
-    if (regex.isEmpty() || known.contains(regex)) {
+    Set<String> subscribed = tables.index.regexes();
+    if (regex.isEmpty() || subscribed.contains(regex)) {
       return null;
     }
-    if (known.size() >= MAX_REGEXES) {
+    if (subscribed.size() >= MAX_REGEXES) {
       return ConsumerHeartbeatResult.forError(
           ErrorCode.INVALID_REGULAR_EXPRESSION,
           "SubscribedTopicRegex is rejected because the group already has the maximum of "
-              + known.size()
+              + subscribed.size()
               + " distinct regular expressions.");
     }
     return context.regexResolver().isValid(regex)
@@ -89,9 +89,9 @@ final class RegexSubscriptions {
 
   /** Removes resolved expressions that no member subscribes to any more. */
   void removeUnused() {
-    Set<String> dropped = new TreeSet<>(tables.regexes.rows().keySet());
-    dropped.removeAll(tables.index.regexes());
-    dropped.forEach(tables.regexes::remove);
+    Set<String> unused = new TreeSet<>(tables.regexes.rows().keySet());
+    unused.removeAll(tables.index.regexes());
+    unused.forEach(tables.regexes::remove);
   }
 
   /**
@@ -100,14 +100,14 @@ final class RegexSubscriptions {
    * @param isTopicAuthorized tests whether the requesting member may describe a topic
    */
   void maybeResolve(Predicate<String> isTopicAuthorized, long nowMs) {
-    Set<String> wanted = tables.index.regexes();
+    Set<String> subscribed = tables.index.regexes();
     if (!backoffs.isEmpty()) {
-      wanted = withoutBackedOff(wanted, nowMs);
+      subscribed = withoutBackedOff(subscribed, nowMs);
     }
-    if (wanted.isEmpty() || resolving) {
+    if (subscribed.isEmpty() || resolving) {
       return;
     }
-    unresolved.retainAll(wanted);
+    unresolved.retainAll(subscribed);
     ClusterImage image = context.cluster().get();
     long sinceRefreshMs = nowMs - lastRefreshMs;
     if (!unresolved.isEmpty()) {
@@ -118,26 +118,26 @@ final class RegexSubscriptions {
         || sinceRefreshMs >= context.options().regexRefreshMs()) {
       lastImage = image;
       lastRefreshMs = nowMs;
-      resolve(wanted, isTopicAuthorized);
-    } else if (!tables.regexes.rows().keySet().containsAll(wanted)) {
-      Set<String> fresh = new HashSet<>(wanted);
-      fresh.removeAll(tables.regexes.rows().keySet());
-      resolve(fresh, isTopicAuthorized);
+      resolve(subscribed, isTopicAuthorized);
+    } else if (!tables.regexes.rows().keySet().containsAll(subscribed)) {
+      Set<String> newRegexes = new HashSet<>(subscribed);
+      newRegexes.removeAll(tables.regexes.rows().keySet());
+      resolve(newRegexes, isTopicAuthorized);
     }
   }
 
   private Set<String> withoutBackedOff(Set<String> all, long nowMs) {
     backoffs.keySet().retainAll(all);
-    Set<String> wanted = new LinkedHashSet<>(all);
+    Set<String> remaining = new LinkedHashSet<>(all);
     backoffs.forEach(
         (regex, backoff) -> {
           if (nowMs < backoff.untilMs) {
-            wanted.remove(regex);
+            remaining.remove(regex);
           } else {
             unresolved.add(regex);
           }
         });
-    return wanted;
+    return remaining;
   }
 
   private void resolve(Collection<String> regexes, Predicate<String> isTopicAuthorized) {

@@ -21,7 +21,7 @@ final class TopicMetadataHash {
    * @param names the topic names, in a deterministic order
    */
   static long of(Set<String> names, ClusterImage image) {
-    boolean racks = PartitionRackLookup.areKnown(image);
+    boolean racksKnown = PartitionRackLookup.anyBrokerHasRack(image);
     long hash = 0;
     for (String name : names) {
       TopicImage topic = image.topic(name);
@@ -29,7 +29,7 @@ final class TopicMetadataHash {
         hash = mix(hash, topic.id().mostSignificantBits());
         hash = mix(hash, topic.id().leastSignificantBits());
         hash = mix(hash, topic.partitions().size());
-        if (racks) {
+        if (racksKnown) {
           for (PartitionImage partition : topic.partitions()) {
             hash = mix(hash, partition.replicas().hashCode());
           }

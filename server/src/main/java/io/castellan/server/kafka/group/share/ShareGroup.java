@@ -40,7 +40,7 @@ public final class ShareGroup implements ModernGroup {
     this.stateSync = new ShareStateInitDeleteSender(this, context.stateClient());
     this.writeQueue =
         new GroupStateWriteQueue(
-            this::assign,
+            this::updateTargetAssignment,
             (nowMs, out) -> {
               checkPendingDeletions(nowMs, out);
               shardHandle.rescheduleTimer();
@@ -56,7 +56,7 @@ public final class ShareGroup implements ModernGroup {
     }
   }
 
-  private void assign(long nowMs) {
+  private void updateTargetAssignment(long nowMs) {
     targetAssigner.update(nowMs);
   }
 
@@ -83,7 +83,7 @@ public final class ShareGroup implements ModernGroup {
         ErrorCode.UNKNOWN_MEMBER_ID, "Member " + memberId + " is not a member of the group.");
   }
 
-  void remove(String memberId) {
+  void removeMember(String memberId) {
     timeouts.cancelAll(memberId);
     tables.removeMember(memberId);
     targetAssigner.onChange();
@@ -116,7 +116,11 @@ public final class ShareGroup implements ModernGroup {
       Set<TopicIdPartition> partitions, long nowMs, CoordinatorEffects out) {
     if (stateSync.onStateInitialized(partitions)) {
       updateStateMetadata(
-          states -> states.markInitialized(partitions), false, error -> {}, nowMs, out);
+          stateMetadata -> stateMetadata.markInitialized(partitions),
+          false,
+          error -> {},
+          nowMs,
+          out);
     }
   }
 
@@ -126,7 +130,8 @@ public final class ShareGroup implements ModernGroup {
    */
   public void onStateDeleted(Set<TopicIdPartition> partitions, long nowMs, CoordinatorEffects out) {
     if (stateSync.onStateDeleted(partitions)) {
-      updateStateMetadata(states -> states.markDeleted(partitions), false, error -> {}, nowMs, out);
+      updateStateMetadata(
+          stateMetadata -> stateMetadata.markDeleted(partitions), false, error -> {}, nowMs, out);
     }
     checkPendingDeletions(nowMs, out);
   }
@@ -134,10 +139,14 @@ public final class ShareGroup implements ModernGroup {
   /** Starts deleting the share partition state of the deleted topics. */
   @Override
   public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
-    ShareStatePartitionMetadata expected = tables.stateMetadata.get();
-    if (!expected.withDeleting(topics::contains).equals(expected)) {
+    ShareStatePartitionMetadata metadata = tables.stateMetadata.get();
+    if (!metadata.withDeleting(topics::contains).equals(metadata)) {
       updateStateMetadata(
-          states -> states.withDeleting(topics::contains), false, error -> {}, nowMs, out);
+          stateMetadata -> stateMetadata.withDeleting(topics::contains),
+          false,
+          error -> {},
+          nowMs,
+          out);
     }
   }
 
@@ -151,7 +160,11 @@ public final class ShareGroup implements ModernGroup {
     stateSync.awaitDeletion(callback);
     if (!tables.stateMetadata.get().isEmpty()) {
       updateStateMetadata(
-          states -> states.withDeleting(topic -> true), true, error -> {}, nowMs, out);
+          stateMetadata -> stateMetadata.withDeleting(topic -> true),
+          true,
+          error -> {},
+          nowMs,
+          out);
     }
     checkPendingDeletions(nowMs, out);
   }
@@ -201,7 +214,7 @@ public final class ShareGroup implements ModernGroup {
   public void bumpStateEpoch(
       BiConsumer<ErrorCode, Integer> callback, long nowMs, CoordinatorEffects out) {
     updateStateMetadata(
-        states -> states,
+        stateMetadata -> stateMetadata,
         true,
         error -> callback.accept(error, tables.epoch.get().epoch()),
         nowMs,
@@ -222,8 +235,9 @@ public final class ShareGroup implements ModernGroup {
       long nowMs,
       CoordinatorEffects out) {
     updateStateMetadata(
-        states ->
-            states.with(topicId, new ShareStatePartitionMetadata.TopicPartitions(name, partitions)),
+        stateMetadata ->
+            stateMetadata.with(
+                topicId, new ShareStatePartitionMetadata.TopicPartitions(name, partitions)),
         false,
         callback,
         nowMs,
@@ -239,12 +253,12 @@ public final class ShareGroup implements ModernGroup {
   public void removeTopicMetadata(
       Set<Uuid> topics, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
     updateStateMetadata(
-        states -> {
-          ShareStatePartitionMetadata rest = states;
+        stateMetadata -> {
+          ShareStatePartitionMetadata remaining = stateMetadata;
           for (Uuid topic : topics) {
-            rest = rest.without(topic);
+            remaining = remaining.without(topic);
           }
-          return rest;
+          return remaining;
         },
         true,
         callback,

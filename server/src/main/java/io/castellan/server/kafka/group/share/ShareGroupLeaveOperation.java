@@ -33,7 +33,7 @@ final class ShareGroupLeaveOperation implements GroupCoordinatorOperation {
         unknownMember = true;
       } else if (callback != null || group.timeouts.isExpired(memberId)) {
         // An expired member that sent a heartbeat while this operation was queued is kept.
-        group.remove(memberId);
+        group.removeMember(memberId);
       }
     }
   }

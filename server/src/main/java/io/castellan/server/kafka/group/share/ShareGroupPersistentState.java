@@ -85,8 +85,8 @@ final class ShareGroupPersistentState {
 
   // ---- persistence ----
 
-  void load(short kind, String name, @Nullable ByteBuf value) {
-    switch (kind) {
+  void load(short keyVersion, String name, @Nullable ByteBuf value) {
+    switch (keyVersion) {
       case ShareGroupRecordSerde.MEMBER ->
           members.load(
               name, readRow(value, ShareGroupRecord.Member.class, ShareGroupRecordSerde::member));

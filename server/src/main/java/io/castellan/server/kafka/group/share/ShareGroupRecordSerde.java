@@ -27,14 +27,15 @@ final class ShareGroupRecordSerde {
 
   private ShareGroupRecordSerde() {}
 
-  private static CoordinatorRecord ofGroup(short kind, String groupId, @Nullable Record value) {
-    return GroupRecordSerde.record(kind, new ShareGroupRecord.GroupKey(groupId), 0, value);
+  private static CoordinatorRecord ofGroup(
+      short keyVersion, String groupId, @Nullable Record value) {
+    return GroupRecordSerde.record(keyVersion, new ShareGroupRecord.GroupKey(groupId), 0, value);
   }
 
   private static CoordinatorRecord ofMember(
-      short kind, String groupId, String memberId, @Nullable Record value) {
+      short keyVersion, String groupId, String memberId, @Nullable Record value) {
     return GroupRecordSerde.record(
-        kind, new ShareGroupRecord.MemberKey(groupId, memberId), 0, value);
+        keyVersion, new ShareGroupRecord.MemberKey(groupId, memberId), 0, value);
   }
 
   static CoordinatorRecord member(String groupId, String memberId, @Nullable ShareGroupMember row) {
@@ -138,9 +139,9 @@ final class ShareGroupRecordSerde {
         topics(row.initializingTopics());
     Map<Uuid, ShareStatePartitionMetadata.TopicPartitions> deleting = new TreeMap<>();
     for (ShareGroupRecord.NamedTopic topic : row.deletingTopics()) {
-      ShareStatePartitionMetadata.TopicPartitions known = initializing.remove(topic.topicId());
-      if (known != null) {
-        deleting.put(topic.topicId(), known);
+      ShareStatePartitionMetadata.TopicPartitions partitions = initializing.remove(topic.topicId());
+      if (partitions != null) {
+        deleting.put(topic.topicId(), partitions);
       }
     }
     return new ShareStatePartitionMetadata(initializing, topics(row.initializedTopics()), deleting);

@@ -69,12 +69,13 @@ final class ShareStateInitDeleteSender {
         initStateEpoch = group.tables.epoch.get().epoch();
       }
       int stateEpoch = initStateEpoch;
-      responses.respond(all -> stateClient.initialize(group.id(), stateEpoch, all), offsets);
+      responses.respond(
+          partitions -> stateClient.initialize(group.id(), stateEpoch, partitions), offsets);
     }
     if (!stateMetadata.deleting().isEmpty()) {
       deleteFailed = false;
       responses.respond(
-          all -> stateClient.delete(group.id(), all),
+          partitions -> stateClient.delete(group.id(), partitions),
           ShareStatePartitionMetadata.partitions(stateMetadata.deleting()));
     }
   }
@@ -133,8 +134,8 @@ final class ShareStateInitDeleteSender {
 
   /** Completes all waiting group deletions with the given result. */
   void completeDeletions(ErrorCode outcome, long nowMs, CoordinatorEffects out) {
-    List<CoordinatorEffects.CommitCallback> all = List.copyOf(pendingDeletions);
+    List<CoordinatorEffects.CommitCallback> callbacks = List.copyOf(pendingDeletions);
     pendingDeletions.clear();
-    all.forEach(callback -> callback.onCommitted(outcome, nowMs, out));
+    callbacks.forEach(callback -> callback.onCommitted(outcome, nowMs, out));
   }
 }

@@ -94,10 +94,10 @@ record ShareStatePartitionMetadata(
   ShareStatePartitionMetadata markInitialized(Set<TopicIdPartition> partitions) {
     ShareStatePartitionMetadata after = this;
     for (Map.Entry<Uuid, TopicPartitions> topic : initializing.entrySet()) {
-      boolean all =
+      boolean allInitialized =
           topic.getValue().partitions.stream()
               .allMatch(p -> partitions.contains(new TopicIdPartition(topic.getKey(), p)));
-      if (all) {
+      if (allInitialized) {
         after =
             new ShareStatePartitionMetadata(
                 without(after.initializing, topic.getKey()),
@@ -114,8 +114,8 @@ record ShareStatePartitionMetadata(
    */
   ShareStatePartitionMetadata withDeleting(Predicate<Uuid> topics) {
     ShareStatePartitionMetadata after = this;
-    for (Map<Uuid, TopicPartitions> known : List.of(initializing, initialized)) {
-      for (Map.Entry<Uuid, TopicPartitions> topic : known.entrySet()) {
+    for (Map<Uuid, TopicPartitions> byTopicId : List.of(initializing, initialized)) {
+      for (Map.Entry<Uuid, TopicPartitions> topic : byTopicId.entrySet()) {
         if (topics.test(topic.getKey())) {
           ShareStatePartitionMetadata rest = after.without(topic.getKey());
           after =

@@ -42,13 +42,15 @@ final class SimpleShareAssignor {
     for (TopicIdPartition partition : new TreeSet<>(partitions)) {
       topics.computeIfAbsent(partition.topicId(), id -> new ArrayList<>()).add(partition);
     }
-    topics.forEach((topic, all) -> assignor.assign(topic, all, previous));
+    topics.forEach((topic, topicPartitions) -> assignor.assign(topic, topicPartitions, previous));
     assignor.assignIdleMembers(topics);
     return assignor.assignments;
   }
 
   private void assign(
-      Uuid topic, List<TopicIdPartition> all, Map<String, Set<TopicIdPartition>> previous) {
+      Uuid topic,
+      List<TopicIdPartition> topicPartitions,
+      Map<String, Set<TopicIdPartition>> previous) {
     List<String> members = new ArrayList<>();
     subscriptions.forEach(
         (memberId, topics) -> {
@@ -59,20 +61,22 @@ final class SimpleShareAssignor {
     if (members.isEmpty()) {
       return;
     }
-    int perPartition = (members.size() + all.size() - 1) / all.size();
-    int perMember = (all.size() * perPartition + members.size() - 1) / members.size();
-    Map<String, Integer> taken = new HashMap<>();
-    for (TopicIdPartition partition : all) {
+    int membersPerPartition =
+        (members.size() + topicPartitions.size() - 1) / topicPartitions.size();
+    int partitionsPerMember =
+        (topicPartitions.size() * membersPerPartition + members.size() - 1) / members.size();
+    Map<String, Integer> keptCounts = new HashMap<>();
+    for (TopicIdPartition partition : topicPartitions) {
       for (String memberId : members) {
-        if (memberCounts.getOrDefault(partition, 0) < perPartition
-            && taken.getOrDefault(memberId, 0) < perMember
+        if (memberCounts.getOrDefault(partition, 0) < membersPerPartition
+            && keptCounts.getOrDefault(memberId, 0) < partitionsPerMember
             && previous.getOrDefault(memberId, Set.of()).contains(partition)) {
           addPartition(memberId, partition);
-          taken.merge(memberId, 1, Integer::sum);
+          keptCounts.merge(memberId, 1, Integer::sum);
         }
       }
     }
-    for (TopicIdPartition partition : all) {
+    for (TopicIdPartition partition : topicPartitions) {
       if (memberCounts.getOrDefault(partition, 0) == 0) {
         addPartition(leastLoaded(members, partition), partition);
       }
@@ -80,15 +84,15 @@ final class SimpleShareAssignor {
   }
 
   private String leastLoaded(List<String> members, TopicIdPartition partition) {
-    String found = members.get(0);
+    String best = members.get(0);
     for (String memberId : members) {
       Set<TopicIdPartition> assignment = assignments.getOrDefault(memberId, Set.of());
       if (!assignment.contains(partition)
-          && assignment.size() < assignments.getOrDefault(found, Set.of()).size()) {
-        found = memberId;
+          && assignment.size() < assignments.getOrDefault(best, Set.of()).size()) {
+        best = memberId;
       }
     }
-    return found;
+    return best;
   }
 
   private void addPartition(String memberId, TopicIdPartition partition) {

@@ -31,13 +31,13 @@ final class CopartitionedTopicsEnforcer {
     for (CopartitionGroup group : subtopology.copartitionGroups()) {
       SortedMap<String, Integer> sources = new TreeMap<>();
       for (short index : group.sourceTopics()) {
-        String topic = at(subtopology.sourceTopics(), index);
+        String topic = topicAt(subtopology.sourceTopics(), index);
         sources.put(topic, counts.of(topic));
       }
       SortedMap<String, Integer> fixed = new TreeMap<>();
       SortedMap<String, Integer> flexible = new TreeMap<>();
       for (short index : group.repartitionSourceTopics()) {
-        TopicInfo topic = at(subtopology.repartitionSourceTopics(), index);
+        TopicInfo topic = topicAt(subtopology.repartitionSourceTopics(), index);
         (StreamsPartitionCountCalculator.isFixed(topic) ? fixed : flexible)
             .put(topic.name(), counts.of(topic.name()));
       }
@@ -49,7 +49,7 @@ final class CopartitionedTopicsEnforcer {
     return null;
   }
 
-  private static <T> T at(List<T> topics, short index) throws StreamsGroupException {
+  private static <T> T topicAt(List<T> topics, short index) throws StreamsGroupException {
     if (index < 0 || index >= topics.size()) {
       throw StreamsPartitionCountCalculator.invalidTopology(
           "Copartition group refers to topic index "
@@ -67,12 +67,12 @@ final class CopartitionedTopicsEnforcer {
       SortedMap<String, Integer> flexible) {
     SortedMap<String, Integer> authoritative = sources.isEmpty() ? fixed : sources;
     if (new HashSet<>(authoritative.values()).size() > 1) {
-      SortedMap<String, Integer> named = new TreeMap<>(authoritative);
+      SortedMap<String, Integer> reportedTopics = new TreeMap<>(authoritative);
       if (sources.isEmpty()) {
         // without source topics, the error message lists all repartition topics
-        named.putAll(flexible);
+        reportedTopics.putAll(flexible);
       }
-      return "Following topics do not have the same number of partitions: [" + named + "]";
+      return "Following topics do not have the same number of partitions: [" + reportedTopics + "]";
     }
     SortedMap<String, Integer> reference = authoritative.isEmpty() ? flexible : authoritative;
     int count = reference.isEmpty() ? 0 : Collections.max(reference.values());

@@ -65,8 +65,8 @@ public record DescribedStreamsGroup(
         metadata,
         assignment,
         group.tables.targetOf(id),
-        group.softState.offsetsOf(id),
-        group.softState.endOffsetsOf(id));
+        group.transientState.offsetsOf(id),
+        group.transientState.endOffsetsOf(id));
   }
 
   private static Map<String, Integer> internalPartitionCounts(

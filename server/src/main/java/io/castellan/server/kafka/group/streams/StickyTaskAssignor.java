@@ -85,7 +85,8 @@ final class StickyTaskAssignor {
         Comparator.comparingLong(LocalState::progress).reversed();
     localStates
         .values()
-        .forEach(of -> of.sort(furthestFirst.thenComparing(localState -> localState.member.id)));
+        .forEach(
+            states -> states.sort(furthestFirst.thenComparing(localState -> localState.member.id)));
   }
 
   /**
@@ -253,11 +254,11 @@ final class StickyTaskAssignor {
     return moved;
   }
 
-  private void move(int number, Member to) {
-    StandbyPlacement standby = standbys.get(number);
+  private void move(int index, Member to) {
+    StandbyPlacement standby = standbys.get(index);
     loads.unassign(standby.task, standby.member);
     loads.assign(standby.task, StreamsTaskRole.STANDBY, to);
-    standbys.set(number, new StandbyPlacement(standby.task, to));
+    standbys.set(index, new StandbyPlacement(standby.task, to));
   }
 
   /**

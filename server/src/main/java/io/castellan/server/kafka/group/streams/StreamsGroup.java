@@ -29,7 +29,7 @@ public final class StreamsGroup implements ModernGroup {
   private static final String PROTOCOL_TYPE = "streams";
 
   private final GroupStateWriteQueue writeQueue;
-  private final StreamsGroupAssignmentManager core;
+  private final StreamsGroupAssignmentManager manager;
 
   /**
    * Creates an empty group.
@@ -45,20 +45,20 @@ public final class StreamsGroup implements ModernGroup {
       Supplier<ClusterImage> cluster) {
     this.writeQueue =
         new GroupStateWriteQueue(
-            this::assign,
+            this::updateTargetAssignment,
             (nowMs, out) -> {
               onWritten(nowMs);
               shardHandle.rescheduleTimer();
             });
-    this.core = new StreamsGroupAssignmentManager(id, writeQueue, options, cluster);
+    this.manager = new StreamsGroupAssignmentManager(id, writeQueue, options, cluster);
   }
 
   private void onWritten(long nowMs) {
-    core.timeouts.onWritten(nowMs);
+    manager.timeouts.onWritten(nowMs);
   }
 
-  private void assign(long nowMs) {
-    core.assign(nowMs);
+  private void updateTargetAssignment(long nowMs) {
+    manager.updateTargetAssignment(nowMs);
   }
 
   /** Handles a StreamsGroupHeartbeat request. Responds once its changes are committed. */
@@ -69,27 +69,27 @@ public final class StreamsGroup implements ModernGroup {
       CoordinatorEffects out) {
     writeQueue.submit(
         request.body().memberEpoch() < 0
-            ? new StreamsLeaveOperation(core, request, callback)
-            : new StreamsHeartbeatOperation(core, request, callback),
+            ? new StreamsLeaveOperation(manager, request, callback)
+            : new StreamsHeartbeatOperation(manager, request, callback),
         nowMs,
         out);
   }
 
   /** Returns the group's description for StreamsGroupDescribe. */
   public DescribedStreamsGroup describe() {
-    return DescribedStreamsGroup.of(core);
+    return DescribedStreamsGroup.of(manager);
   }
 
   /** Returns the group's persistent state. */
   StreamsGroupPersistentState tables() {
-    return core.tables;
+    return manager.tables;
   }
 
   // ---- Group interface ----
 
   @Override
   public String id() {
-    return core.id;
+    return manager.id;
   }
 
   @Override
@@ -104,12 +104,12 @@ public final class StreamsGroup implements ModernGroup {
 
   @Override
   public String stateAsString() {
-    return core.stateAsString();
+    return manager.stateAsString();
   }
 
   @Override
   public boolean isEmpty() {
-    return core.tables.members.isEmpty();
+    return manager.tables.members.isEmpty();
   }
 
   @Override
@@ -120,7 +120,7 @@ public final class StreamsGroup implements ModernGroup {
   @Override
   public Set<String> subscribedTopics() {
     Set<String> topics = new HashSet<>();
-    Topology topology = core.tables.topology();
+    Topology topology = manager.tables.topology();
     if (topology != null && !isEmpty()) {
       for (Subtopology subtopology : topology.subtopologies()) {
         topics.addAll(subtopology.sourceTopics());
@@ -137,7 +137,7 @@ public final class StreamsGroup implements ModernGroup {
   @Override
   public OffsetRetention retention() {
     if (isEmpty()) {
-      long emptySinceMs = core.tables.targetEpoch.get().assignmentTimestamp();
+      long emptySinceMs = manager.tables.targetEpoch.get().assignmentTimestamp();
       return (topic, commitTimeMs) -> Math.max(emptySinceMs, commitTimeMs);
     }
     Set<String> inUse = subscribedTopics();
@@ -147,7 +147,7 @@ public final class StreamsGroup implements ModernGroup {
   @Override
   public OffsetCommitPartitionValidator validateOffsetCommit(
       OffsetCommitterIdentity committer, long nowMs) {
-    return new StreamsOffsetCommitValidator(core).validate(committer);
+    return new StreamsOffsetCommitValidator(manager).validate(committer);
   }
 
   @Override
@@ -155,10 +155,10 @@ public final class StreamsGroup implements ModernGroup {
     if (memberId == null && memberEpoch < 0) {
       return ErrorCode.NONE;
     }
-    if (memberId == null || core.tables.members.get(memberId) == null) {
+    if (memberId == null || manager.tables.members.get(memberId) == null) {
       return ErrorCode.UNKNOWN_MEMBER_ID;
     }
-    return core.tables.currentAssignmentOf(memberId).epoch() == memberEpoch
+    return manager.tables.currentAssignmentOf(memberId).epoch() == memberEpoch
         ? ErrorCode.NONE
         : ErrorCode.STALE_MEMBER_EPOCH;
   }
@@ -167,7 +167,7 @@ public final class StreamsGroup implements ModernGroup {
 
   @Override
   public void load(short keyVersion, String name, @Nullable ByteBuf value) {
-    core.tables.load(keyVersion, name, value);
+    manager.tables.load(keyVersion, name, value);
   }
 
   @Override
@@ -177,51 +177,53 @@ public final class StreamsGroup implements ModernGroup {
 
   @Override
   public boolean hasRecords() {
-    return !core.tables.isEmpty();
+    return !manager.tables.isEmpty();
   }
 
   @Override
   public void onLoaded(long nowMs, CoordinatorEffects out) {
-    core.tables
+    manager
+        .tables
         .members
         .rows()
         .forEach(
             (memberId, member) -> {
-              core.timeouts.renewSession(memberId, nowMs + core.options().sessionTimeoutMs());
-              core.timeouts.onReconciled(
+              manager.timeouts.renewSession(memberId, nowMs + manager.options().sessionTimeoutMs());
+              manager.timeouts.onReconciled(
                   memberId,
                   null,
-                  core.tables.currentAssignmentOf(memberId),
+                  manager.tables.currentAssignmentOf(memberId),
                   nowMs + member.rebalanceTimeoutMs());
             });
   }
 
   @Override
   public List<CoordinatorRecord> tombstones() {
-    return writeQueue.tombstones(core.tables.tombstones());
+    return writeQueue.tombstones(manager.tables.tombstones());
   }
 
   // ---- timers ----
 
   @Override
   public long wakeAtMs() {
-    long wakeAtMs = core.timeouts.wakeAtMs();
-    return core.softState.initialDelayEndMs > 0
-        ? Math.min(wakeAtMs, core.softState.initialDelayEndMs)
+    long wakeAtMs = manager.timeouts.wakeAtMs();
+    return manager.transientState.initialDelayEndMs > 0
+        ? Math.min(wakeAtMs, manager.transientState.initialDelayEndMs)
         : wakeAtMs;
   }
 
   @Override
   public void onTime(long nowMs, CoordinatorEffects out) {
-    List<String> expired = core.timeouts.pollExpired(nowMs);
+    List<String> expired = manager.timeouts.pollExpired(nowMs);
     boolean initialDelayEnded =
-        core.softState.initialDelayEndMs > 0 && !core.isInInitialDelay(nowMs);
+        manager.transientState.initialDelayEndMs > 0 && !manager.isInInitialDelay(nowMs);
     if (initialDelayEnded) {
-      core.softState.initialDelayEndMs = 0;
+      manager.transientState.initialDelayEndMs = 0;
     }
     if (initialDelayEnded || !expired.isEmpty()) {
       writeQueue.submit(
-          new MemberExpiryOperation(core.timeouts, expired, core::remove, core::onRollback),
+          new MemberExpiryOperation(
+              manager.timeouts, expired, manager::removeMember, manager::onRollback),
           nowMs,
           out);
     }

@@ -34,7 +34,7 @@ final class StreamsGroupAssignmentManager {
   final String id;
   final StreamsGroupPersistentState tables;
   final MemberTimeouts timeouts;
-  final StreamsGroupTransientState softState = new StreamsGroupTransientState();
+  final StreamsGroupTransientState transientState = new StreamsGroupTransientState();
   final ConfiguredStreamsTopologyCache topologyCache;
   final StreamsMemberValidator memberValidator;
   private final Function<String, StreamsGroupOptions> optionsByGroup;
@@ -63,17 +63,18 @@ final class StreamsGroupAssignmentManager {
       ConfiguredTopology configuredTopology, StreamsGroupOptions options, boolean membersChanged) {
     Metadata current = tables.group.get();
     Topology topology = tables.topology();
-    int validated = configuredTopology.isReady() && topology != null ? topology.epoch() : -1;
+    int validatedTopologyEpoch =
+        configuredTopology.isReady() && topology != null ? topology.epoch() : -1;
     List<KeyValue> configs = configs(options);
     if (membersChanged
         || current.metadataHash() != topologyCache.hash()
-        || current.validatedTopologyEpoch() != validated
+        || current.validatedTopologyEpoch() != validatedTopologyEpoch
         || !configs.equals(current.lastAssignmentConfigs())) {
       tables.group.put(
           new Metadata(
               current.epoch() + 1,
               topologyCache.hash(),
-              validated,
+              validatedTopologyEpoch,
               configs,
               current.storedDescriptionTopologyEpoch(),
               current.failedDescriptionTopologyEpoch()));
@@ -95,10 +96,10 @@ final class StreamsGroupAssignmentManager {
    * Removes a member and bumps the group epoch. When the last member leaves, there is nothing to
    * assign, and the time is recorded as the start of offset retention.
    */
-  void remove(String memberId, long nowMs) {
+  void removeMember(String memberId, long nowMs) {
     tables.removeMember(memberId);
     timeouts.cancelAll(memberId);
-    softState.clearOffsets(memberId);
+    transientState.clearOffsets(memberId);
     Metadata current = tables.group.get();
     tables.group.put(
         new Metadata(
@@ -110,9 +111,9 @@ final class StreamsGroupAssignmentManager {
             current.failedDescriptionTopologyEpoch()));
     if (tables.members.isEmpty()) {
       tables.targetEpoch.put(new TargetMetadata(current.epoch() + 1, nowMs));
-      softState.initialDelayEndMs = 0;
-      softState.nextAssignmentMs = 0;
-      softState.shutdownRequester = null;
+      transientState.initialDelayEndMs = 0;
+      transientState.nextAssignmentMs = 0;
+      transientState.shutdownRequester = null;
     }
   }
 
@@ -128,13 +129,13 @@ final class StreamsGroupAssignmentManager {
     tables.targetAssignments.remove(oldMemberId);
     // Keep the old id's session running, because a failed write would restore that member.
     timeouts.cancelRebalanceTimeout(oldMemberId);
-    softState.clearOffsets(oldMemberId);
+    transientState.clearOffsets(oldMemberId);
   }
 
   /** Called by each operation of a batch whose write failed and was rolled back. */
   void onRollback() {
     timeouts.onRollback();
-    softState.nextAssignmentMs = 0; // an assignment may have been rolled back too
+    transientState.nextAssignmentMs = 0; // an assignment may have been rolled back too
   }
 
   // ---- target assignment ----
@@ -147,16 +148,16 @@ final class StreamsGroupAssignmentManager {
 
   /** Returns whether the initial rebalance delay is still running. */
   boolean isInInitialDelay(long nowMs) {
-    return nowMs < softState.initialDelayEndMs;
+    return nowMs < transientState.initialDelayEndMs;
   }
 
   /** Recomputes the target assignment if it is stale and an assignment is due. */
-  void assign(long nowMs) {
+  void updateTargetAssignment(long nowMs) {
     Topology topology = tables.topology();
     if (topology == null
         || !isAssignmentStale()
         || isInInitialDelay(nowMs)
-        || nowMs < softState.nextAssignmentMs
+        || nowMs < transientState.nextAssignmentMs
         || !topologyCache.hasMetadata()) {
       return;
     }
@@ -179,7 +180,7 @@ final class StreamsGroupAssignmentManager {
                         memberId,
                         member.processId(),
                         tables.targetOf(memberId),
-                        softState.offsetsOf(memberId),
+                        transientState.offsetsOf(memberId),
                         tagValues(tags, member.clientTags()))));
     Map<String, SortedMap<TaskId, StreamsTaskRole>> targets =
         StickyTaskAssignor.assign(
@@ -189,7 +190,7 @@ final class StreamsGroupAssignmentManager {
     targets.forEach(tables.targetAssignments::put);
     logIfTooFewStandbys(configuredTopology, members);
     tables.targetEpoch.put(new TargetMetadata(tables.group.get().epoch(), nowMs));
-    softState.nextAssignmentMs = nowMs + options().assignmentIntervalMs();
+    transientState.nextAssignmentMs = nowMs + options().assignmentIntervalMs();
   }
 
   private static List<String> tagValues(List<String> tags, List<KeyValue> clientTags) {

@@ -89,13 +89,13 @@ final class StreamsGroupPersistentState {
 
   private void onMemberChanged(
       String id, @Nullable MemberMetadata before, @Nullable MemberMetadata after) {
-    String instance = before == null ? null : before.instanceId();
-    if (instance != null) {
-      staticMembers.remove(instance, id);
+    String oldInstanceId = before == null ? null : before.instanceId();
+    if (oldInstanceId != null) {
+      staticMembers.remove(oldInstanceId, id);
     }
-    String current = after == null ? null : after.instanceId();
-    if (current != null) {
-      staticMembers.put(current, id);
+    String newInstanceId = after == null ? null : after.instanceId();
+    if (newInstanceId != null) {
+      staticMembers.put(newInstanceId, id);
     }
   }
 
@@ -154,8 +154,8 @@ final class StreamsGroupPersistentState {
    *
    * @param memberId empty for a group-level record
    */
-  void load(short kind, String memberId, @Nullable ByteBuf value) {
-    switch (kind) {
+  void load(short keyVersion, String memberId, @Nullable ByteBuf value) {
+    switch (keyVersion) {
       case StreamsGroupRecordSerde.GROUP -> group.load(read(Metadata.class, value));
       case StreamsGroupRecordSerde.TOPOLOGY -> topology.load(groupId, read(Topology.class, value));
       case StreamsGroupRecordSerde.TARGET_EPOCH ->

@@ -31,16 +31,16 @@ final class StreamsGroupRecordSerde {
   private StreamsGroupRecordSerde() {}
 
   /** Builds a group-level record. */
-  static CoordinatorRecord ofGroup(short kind, String groupId, @Nullable Record value) {
+  static CoordinatorRecord ofGroup(short keyVersion, String groupId, @Nullable Record value) {
     return GroupRecordSerde.record(
-        kind, new StreamsGroupRecord.GroupKey(groupId), VALUE_VERSION, value);
+        keyVersion, new StreamsGroupRecord.GroupKey(groupId), VALUE_VERSION, value);
   }
 
   /** Builds a member-level record. */
   static CoordinatorRecord ofMember(
-      short kind, String groupId, String memberId, @Nullable Record value) {
+      short keyVersion, String groupId, String memberId, @Nullable Record value) {
     return GroupRecordSerde.record(
-        kind, new StreamsGroupRecord.MemberKey(groupId, memberId), VALUE_VERSION, value);
+        keyVersion, new StreamsGroupRecord.MemberKey(groupId, memberId), VALUE_VERSION, value);
   }
 
   // ---- target assignment ----
@@ -139,10 +139,10 @@ final class StreamsGroupRecordSerde {
             partitions
                 .computeIfAbsent(task.subtopology(), id -> new ArrayList<>())
                 .add(task.partition());
-            List<Integer> since =
+            List<Integer> assignmentEpochs =
                 epochs.computeIfAbsent(task.subtopology(), id -> new ArrayList<>());
             if (role == StreamsTaskRole.ACTIVE) {
-              since.add(assignedRole.epoch());
+              assignmentEpochs.add(assignedRole.epoch());
             }
           }
         });
@@ -162,11 +162,12 @@ final class StreamsGroupRecordSerde {
       List<Integer> epochs = subtopologyTasks.assignmentEpochs();
       for (int i = 0; i < subtopologyTasks.partitions().size(); i++) {
         // Releases before 4.3 stored no assignment epochs, so default to the member epoch.
-        int since = epochs != null && i < epochs.size() ? epochs.get(i) : member.memberEpoch();
+        int assignmentEpoch =
+            epochs != null && i < epochs.size() ? epochs.get(i) : member.memberEpoch();
         assigned.put(
             new TaskId(subtopologyTasks.subtopologyId(), subtopologyTasks.partitions().get(i)),
             role == StreamsTaskRole.ACTIVE
-                ? new StreamsTaskRoleAndEpoch(role, since)
+                ? new StreamsTaskRoleAndEpoch(role, assignmentEpoch)
                 : StreamsTaskRoleAndEpoch.nonActive(role));
       }
     }

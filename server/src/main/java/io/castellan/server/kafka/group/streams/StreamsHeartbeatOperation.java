@@ -41,7 +41,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
   public void apply(long nowMs) {
     try {
       StreamsGroupOptions options = group.options();
-      StreamsMemberValidator.ValidatedMember identity =
+      StreamsMemberValidator.ValidatedMember validatedMember =
           group.memberValidator.validate(
               request.memberId(),
               request.body().instanceId(),
@@ -55,15 +55,15 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
       validateTaskOffsets(request.body().taskEndOffsets());
       // Validation is complete; the state changes start here.
       if (group.tables.members.isEmpty() && options.initialRebalanceDelayMs() > 0) {
-        group.softState.initialDelayEndMs = nowMs + options.initialRebalanceDelayMs();
+        group.transientState.initialDelayEndMs = nowMs + options.initialRebalanceDelayMs();
       }
-      boolean reassign = updateMember(identity);
+      boolean reassign = updateMember(validatedMember);
       group.tables.putTopology(topology);
       group.maybeBumpGroupEpoch(configuredTopology, options, reassign);
-      group.softState.setOffsets(
+      group.transientState.setOffsets(
           request.memberId(), request.body().taskOffsets(), request.body().taskEndOffsets());
-      if (request.body().shutdownApplication() && group.softState.shutdownRequester == null) {
-        group.softState.shutdownRequester = request.memberId();
+      if (request.body().shutdownApplication() && group.transientState.shutdownRequester == null) {
+        group.transientState.shutdownRequester = request.memberId();
       }
       group.timeouts.renewSession(request.memberId(), nowMs + options.sessionTimeoutMs());
     } catch (StreamsGroupException e) {
@@ -138,9 +138,9 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   /** Stores the member's metadata and returns whether the change requires a new task assignment. */
-  private boolean updateMember(StreamsMemberValidator.ValidatedMember identity) {
-    String memberId = identity.memberId();
-    String oldMemberId = identity.replacedMemberId();
+  private boolean updateMember(StreamsMemberValidator.ValidatedMember validatedMember) {
+    String memberId = validatedMember.memberId();
+    String oldMemberId = validatedMember.replacedMemberId();
     if (oldMemberId != null) {
       group.replaceStaticMember(oldMemberId, memberId);
     }
@@ -218,7 +218,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
             || request.isJoin()
             || !after.assigned().equals(before.assigned());
     if (member.userEndpoint() != null && (endpointChanged || sendTasks)) {
-      group.softState.endpointEpoch++;
+      group.transientState.endpointEpoch++;
     }
     return new StreamsHeartbeatResponseBuilder(group, request, member, after)
         .build(sendTasks, nowMs);

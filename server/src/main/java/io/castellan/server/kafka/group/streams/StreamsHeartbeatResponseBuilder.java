@@ -50,7 +50,7 @@ final class StreamsHeartbeatResponseBuilder {
     }
     ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
     StreamsGroupOptions options = group.options();
-    int endpointEpoch = group.softState.endpointEpoch;
+    int endpointEpoch = group.transientState.endpointEpoch;
     Response response =
         new Response(
             0,
@@ -112,7 +112,7 @@ final class StreamsHeartbeatResponseBuilder {
                   : "Assignment delayed due to the configured assignment interval."));
     }
     add(configuredTopology.notReadyStatus(), statuses);
-    String requester = group.softState.shutdownRequester;
+    String requester = group.transientState.shutdownRequester;
     if (requester != null) {
       statuses.add(
           new StreamsGroupStatus(

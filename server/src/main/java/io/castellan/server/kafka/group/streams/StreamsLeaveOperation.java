@@ -36,8 +36,8 @@ final class StreamsLeaveOperation implements GroupCoordinatorOperation {
       rejection = e;
       return;
     }
-    if (request.body().shutdownApplication() && group.softState.shutdownRequester == null) {
-      group.softState.shutdownRequester = memberId;
+    if (request.body().shutdownApplication() && group.transientState.shutdownRequester == null) {
+      group.transientState.shutdownRequester = memberId;
     }
     if (request.body().memberEpoch() == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
       StreamsMemberAssignment current = group.tables.currentAssignmentOf(memberId);
@@ -51,7 +51,7 @@ final class StreamsLeaveOperation implements GroupCoordinatorOperation {
               StreamsMemberAssignment.NONE.assigned()));
       group.timeouts.cancelRebalanceTimeout(memberId);
     } else {
-      group.remove(memberId, nowMs);
+      group.removeMember(memberId, nowMs);
     }
   }
 

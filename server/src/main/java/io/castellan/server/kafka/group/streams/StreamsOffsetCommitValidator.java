@@ -29,8 +29,8 @@ final class StreamsOffsetCommitValidator {
     if (!committer.inTransaction() && !committer.supportsEpochErrors()) {
       return OffsetCommitPartitionValidator.all(ErrorCode.UNSUPPORTED_VERSION);
     }
-    StreamsMemberAssignment member = group.tables.currentAssignmentOf(committer.memberId());
-    if (committer.generation() == member.epoch()) {
+    StreamsMemberAssignment assignment = group.tables.currentAssignmentOf(committer.memberId());
+    if (committer.generation() == assignment.epoch()) {
       return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
     }
     // A producer that does not support STALE_MEMBER_EPOCH would treat it as fatal instead of
@@ -40,8 +40,8 @@ final class StreamsOffsetCommitValidator {
             ? ErrorCode.STALE_MEMBER_EPOCH
             : ErrorCode.ILLEGAL_GENERATION;
     return partition ->
-        committer.generation() < member.epoch()
-                && wasAssignedAt(partition, committer.generation(), member)
+        committer.generation() < assignment.epoch()
+                && wasAssignedAt(partition, committer.generation(), assignment)
             ? ErrorCode.NONE
             : stale;
   }
@@ -51,7 +51,7 @@ final class StreamsOffsetCommitValidator {
    * and is still held by it.
    */
   private boolean wasAssignedAt(
-      TopicPartition partition, int epoch, StreamsMemberAssignment member) {
+      TopicPartition partition, int epoch, StreamsMemberAssignment assignment) {
     Topology topology = group.tables.topology();
     if (topology != null) {
       try {
@@ -59,9 +59,9 @@ final class StreamsOffsetCommitValidator {
             group.topologyCache.get(topology).subtopologies()) {
           if (subtopology.inputTopics().contains(partition.topic())) {
             TaskId task = new TaskId(subtopology.id(), partition.partition());
-            StreamsTaskRoleAndEpoch assigned = member.assigned().get(task);
+            StreamsTaskRoleAndEpoch assigned = assignment.assigned().get(task);
             if (assigned == null || assigned.role() != StreamsTaskRole.ACTIVE) {
-              assigned = member.pendingRevocation().get(task);
+              assigned = assignment.pendingRevocation().get(task);
             }
             if (assigned != null
                 && assigned.role() == StreamsTaskRole.ACTIVE

@@ -53,11 +53,10 @@ final class StreamsTopologyResolver {
       throws StreamsGroupException {
     List<Subtopology> sorted = new ArrayList<>(topology.subtopologies());
     sorted.sort((a, b) -> a.subtopologyId().compareTo(b.subtopologyId()));
-    StreamsTopologyResolver configurator =
-        new StreamsTopologyResolver(sorted, existingPartitionCount);
-    StreamsGroupStatus errorStatus = configurator.validateSourceTopics();
+    StreamsTopologyResolver resolver = new StreamsTopologyResolver(sorted, existingPartitionCount);
+    StreamsGroupStatus errorStatus = resolver.validateSourceTopics();
     return errorStatus == null
-        ? configurator.configure()
+        ? resolver.configure()
         : new ConfiguredTopology(List.of(), List.of(), errorStatus);
   }
 
@@ -92,11 +91,12 @@ final class StreamsTopologyResolver {
       configured.add(configure(subtopology));
     }
     for (InternalTopic topic : List.copyOf(requiredTopics.values())) {
-      int found = existingPartitionCount.applyAsInt(topic.name());
-      if (found == topic.partitionCount()) {
+      int existingCount = existingPartitionCount.applyAsInt(topic.name());
+      if (existingCount == topic.partitionCount()) {
         requiredTopics.remove(topic.name());
-      } else if (found > 0) {
-        return new ConfiguredTopology(List.of(), List.of(), wrongPartitionCount(topic, found));
+      } else if (existingCount > 0) {
+        return new ConfiguredTopology(
+            List.of(), List.of(), wrongPartitionCount(topic, existingCount));
       }
     }
     return new ConfiguredTopology(
@@ -152,19 +152,19 @@ final class StreamsTopologyResolver {
     return partitionCount;
   }
 
-  private static StreamsGroupStatus wrongPartitionCount(InternalTopic topic, int found) {
+  private static StreamsGroupStatus wrongPartitionCount(InternalTopic topic, int existingCount) {
     return new StreamsGroupStatus(
         StreamsGroupStatus.Code.INCORRECTLY_PARTITIONED_TOPICS,
         String.format(
             "Existing topic %s has different number of partitions: expected %d, found %d",
-            topic.name(), topic.partitionCount(), found));
+            topic.name(), topic.partitionCount(), existingCount));
   }
 
   /** Lists the first few topics and the number of remaining ones. */
   private static String summarize(Collection<String> topics) {
-    String named = topics.stream().limit(MAX_LISTED_TOPICS).collect(Collectors.joining(", "));
+    String listed = topics.stream().limit(MAX_LISTED_TOPICS).collect(Collectors.joining(", "));
     return topics.size() <= MAX_LISTED_TOPICS
-        ? named
-        : named + " and " + (topics.size() - MAX_LISTED_TOPICS) + " additional topics";
+        ? listed
+        : listed + " and " + (topics.size() - MAX_LISTED_TOPICS) + " additional topics";
   }
 }

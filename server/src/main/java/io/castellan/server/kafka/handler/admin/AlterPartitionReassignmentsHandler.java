@@ -97,12 +97,16 @@ public final class AlterPartitionReassignmentsHandler
       List<TopicPartition> started) {
     List<ReassignablePartitionResponse> partitions = new ArrayList<>();
     for (ReassignablePartition partition : topic.partitions()) {
-      TopicPartition name = new TopicPartition(topic.name(), partition.partitionIndex());
+      TopicPartition topicPartition = new TopicPartition(topic.name(), partition.partitionIndex());
       ReassignmentError rejection =
-          validate(controller, name, partition.replicas(), request.allowReplicationFactorChange());
+          validate(
+              controller,
+              topicPartition,
+              partition.replicas(),
+              request.allowReplicationFactorChange());
       if (rejection == null) {
-        controller.reassign(name, partition.replicas());
-        started.add(name);
+        controller.reassign(topicPartition, partition.replicas());
+        started.add(topicPartition);
       }
       partitions.add(response(partition.partitionIndex(), rejection));
     }

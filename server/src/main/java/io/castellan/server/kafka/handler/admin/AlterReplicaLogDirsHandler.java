@@ -76,7 +76,9 @@ public final class AlterReplicaLogDirsHandler
               .add(new AlterReplicaLogDirPartitionResult(partition.partition(), error.code()));
         });
     List<AlterReplicaLogDirTopicResult> results = new ArrayList<>();
-    topics.forEach((name, each) -> results.add(new AlterReplicaLogDirTopicResult(name, each)));
+    topics.forEach(
+        (name, partitionResults) ->
+            results.add(new AlterReplicaLogDirTopicResult(name, partitionResults)));
     responder.send(new AlterReplicaLogDirs.Response(0, results));
   }
 

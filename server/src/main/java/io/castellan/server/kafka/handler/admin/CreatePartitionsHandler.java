@@ -75,12 +75,12 @@ public final class CreatePartitionsHandler
       } else if (!context.authorizeTopic(KafkaAclOperation.ALTER, topic.name())) {
         done.accept(new KafkaAdminApiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
       } else {
-        add(topic, request, image, context, limiter, done);
+        addPartitions(topic, request, image, context, limiter, done);
       }
     }
   }
 
-  private void add(
+  private void addPartitions(
       CreatePartitions.Request.Topic topic,
       CreatePartitions.Request request,
       ClusterImage image,

@@ -102,18 +102,18 @@ public final class CreateTopicsHandler
         if (image.topic(topic.name()) == null) {
           limiter.addPartitions(partitionCount(topic));
         }
-        ValidatedNewTopic planned = ValidatedNewTopic.validate(toTopicSpec(topic), image, config);
+        ValidatedNewTopic validated = ValidatedNewTopic.validate(toTopicSpec(topic), image, config);
 
         if (!request.validateOnly()) {
           ControllerMutationQuota.charge(
-              context, planned.replicas().size(), FIRST_WITH_QUOTA_ERROR);
+              context, validated.replicas().size(), FIRST_WITH_QUOTA_ERROR);
         }
         BrokerConfigLayers layers =
             context.authorizeWithoutLogging(
-                    KafkaAclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, planned.name())
+                    KafkaAclOperation.DESCRIBE_CONFIGS, ResourceType.TOPIC, validated.name())
                 ? ConfigResourceTypes.layers(metadataCache, config)
                 : null;
-        create(planned, layers, request, result -> outcomes.set(slot, result));
+        create(validated, layers, request, result -> outcomes.set(slot, result));
       } catch (InvalidAdminRequestException e) {
         outcomes.set(slot, errorResult(topic.name(), e.error()));
       }
@@ -165,21 +165,21 @@ public final class CreateTopicsHandler
    *     the topic's config
    */
   private void create(
-      ValidatedNewTopic planned,
+      ValidatedNewTopic validated,
       @Nullable BrokerConfigLayers layers,
       CreateTopics.Request request,
       Consumer<CreatableTopicResult> done) {
     if (request.validateOnly()) {
-      done.accept(createdResult(planned, layers, Uuid.ZERO, ErrorCode.NONE));
+      done.accept(createdResult(validated, layers, Uuid.ZERO, ErrorCode.NONE));
       return;
     }
-    String name = planned.name();
+    String name = validated.name();
     zkStores
         .topicAdmin()
         .createTopic(
             name,
-            planned.replicas(),
-            planned.config(),
+            validated.replicas(),
+            validated.config(),
             error -> {
               if (error == ErrorCode.TOPIC_ALREADY_EXISTS) {
                 done.accept(
@@ -192,15 +192,15 @@ public final class CreateTopicsHandler
                 metadataCache.awaitImage(
                     current ->
                         CreatePartitionsValidator.allHaveLeaders(
-                            current, name, planned.replicas().keySet()),
+                            current, name, validated.replicas().keySet()),
                     request.timeoutMs(),
                     current ->
                         done.accept(
-                            createdResult(planned, layers, id(current, name), ErrorCode.NONE)),
+                            createdResult(validated, layers, id(current, name), ErrorCode.NONE)),
                     () ->
                         done.accept(
                             createdResult(
-                                planned,
+                                validated,
                                 layers,
                                 id(metadataCache.image(), name),
                                 ErrorCode.REQUEST_TIMED_OUT)));
@@ -214,11 +214,11 @@ public final class CreateTopicsHandler
   }
 
   private static CreatableTopicResult createdResult(
-      ValidatedNewTopic planned, @Nullable BrokerConfigLayers layers, Uuid id, ErrorCode error) {
+      ValidatedNewTopic validated, @Nullable BrokerConfigLayers layers, Uuid id, ErrorCode error) {
     List<CreatableTopicConfigs> configs = new ArrayList<>();
     if (layers == null) {
       return new CreatableTopicResult(
-          planned.name(),
+          validated.name(),
           id,
           error.code(),
           null,
@@ -227,7 +227,7 @@ public final class CreateTopicsHandler
           (short) ValidatedNewTopic.DEFAULT,
           configs);
     }
-    for (ConfigDescription description : ConfigDescription.ofTopic(planned.config(), layers)) {
+    for (ConfigDescription description : ConfigDescription.ofTopic(validated.config(), layers)) {
       configs.add(
           new CreatableTopicConfigs(
               description.name(),
@@ -237,13 +237,13 @@ public final class CreateTopicsHandler
               description.sensitive()));
     }
     return new CreatableTopicResult(
-        planned.name(),
+        validated.name(),
         id,
         error.code(),
         null,
         ErrorCode.NONE.code(),
-        planned.replicas().size(),
-        (short) planned.replicationFactor(),
+        validated.replicas().size(),
+        (short) validated.replicationFactor(),
         configs);
   }
 

@@ -27,8 +27,8 @@ public final class DeleteRecordsHandler
     implements KafkaApiHandler<DeleteRecords.Request, DeleteRecords.Response> {
   private final RequestedPartitionResolver partitions;
 
-  public DeleteRecordsHandler(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+  public DeleteRecordsHandler(HostedPartitionRegistry registry, ClusterMetadataLookup cluster) {
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
   }
 
   @Override
@@ -111,8 +111,8 @@ public final class DeleteRecordsHandler
         .deleteRecords(
             requested.offset(),
             timeoutMs,
-            (failure, start) -> {
-              results[p] = result(requested, start, failure);
+            (failure, lowWatermark) -> {
+              results[p] = result(requested, lowWatermark, failure);
               onPartitionDone.run();
             });
   }

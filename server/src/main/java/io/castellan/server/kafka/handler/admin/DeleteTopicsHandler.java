@@ -59,17 +59,17 @@ public final class DeleteTopicsHandler
       RequestContext context,
       DeleteTopics.Request request,
       KafkaResponder<DeleteTopics.Response> responder) {
-    RequestEntryDeduplicator<DeleteTopics.Request.DeleteTopicState> duplicates =
+    RequestEntryDeduplicator<DeleteTopics.Request.DeleteTopicState> deduplicator =
         RequestEntryDeduplicator.of(
             requestedTopics(context, request),
             topic -> topic.topicId() + (topic.name() == null ? "" : "/" + topic.name()));
-    List<DeleteTopics.Request.DeleteTopicState> requested = duplicates.distinct();
+    List<DeleteTopics.Request.DeleteTopicState> requested = deduplicator.distinct();
     ClusterImage image = metadataCache.image();
     OrderedAsyncResultCollector<DeletableTopicResult> outcomes =
         new OrderedAsyncResultCollector<>(
             requested.size(),
             topics ->
-                responder.send(new DeleteTopics.Response(0, duplicates.expand(context, topics))));
+                responder.send(new DeleteTopics.Response(0, deduplicator.expand(context, topics))));
     for (int i = 0; i < requested.size(); i++) {
       int slot = i;
       delete(

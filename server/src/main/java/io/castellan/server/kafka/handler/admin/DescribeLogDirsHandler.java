@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DescribeLogDirsHandler
     implements KafkaApiHandler<DescribeLogDirs.Request, DescribeLogDirs.Response> {
-  private final HostedPartitionRegistry table;
+  private final HostedPartitionRegistry registry;
   private final LogDirectories directories;
   private final ReplicaAlterLogDirsManager mover;
   private final DiskReadExecutor reads;
@@ -50,19 +50,19 @@ public final class DescribeLogDirsHandler
   /**
    * Creates the handler.
    *
-   * @param table the partitions that this broker hosts
+   * @param registry the partitions that this broker hosts
    * @param directories the log directories
    * @param mover tracks the moves in progress
    * @param reads runs blocking disk I/O
    */
   public DescribeLogDirsHandler(
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       LogDirectories directories,
       ReplicaAlterLogDirsManager mover,
       Executor reads) {
     this.mover = mover;
     this.reads = new DiskReadExecutor(reads);
-    this.table = table;
+    this.registry = registry;
     this.directories = directories;
   }
 
@@ -110,7 +110,7 @@ public final class DescribeLogDirsHandler
 
   private Result describe(Path directory, @Nullable Map<String, Set<Integer>> requested) {
     Map<String, List<Partition>> topics = new TreeMap<>();
-    table
+    registry
         .all()
         .filter(partition -> partition.logDirectory().equals(directory))
         .filter(partition -> isRequested(partition.topicPartition(), requested))
@@ -118,7 +118,7 @@ public final class DescribeLogDirsHandler
             partition ->
                 add(topics, partition.topicPartition(), partition.view().sizeInBytes(), 0, false));
     for (LogDirMove move : mover.moves()) {
-      HostedPartitionHandle partition = table.find(move.topicPartition());
+      HostedPartitionHandle partition = registry.find(move.topicPartition());
       LogView futureLog = move.view();
       if (partition != null
           && futureLog != null

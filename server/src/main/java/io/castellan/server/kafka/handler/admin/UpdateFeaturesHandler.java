@@ -83,7 +83,7 @@ public final class UpdateFeaturesHandler
     List<UpdatableFeatureResult> results = new ArrayList<>();
     KafkaAdminApiError firstError = null;
     for (FeatureUpdateKey update : request.featureUpdates()) {
-      KafkaAdminApiError outcome = apply(change(update, version), after, brokers);
+      KafkaAdminApiError outcome = apply(toFeatureUpdate(update, version), after, brokers);
       results.add(
           new UpdatableFeatureResult(update.feature(), outcome.code().code(), outcome.message()));
       if (outcome.code() != ErrorCode.NONE && firstError == null) {
@@ -113,7 +113,7 @@ public final class UpdateFeaturesHandler
     }
   }
 
-  private static FinalizedFeatureUpdate change(FeatureUpdateKey update, int version) {
+  private static FinalizedFeatureUpdate toFeatureUpdate(FeatureUpdateKey update, int version) {
     int direction =
         version >= FIRST_WITH_UPGRADE_TYPE
             ? update.upgradeType()

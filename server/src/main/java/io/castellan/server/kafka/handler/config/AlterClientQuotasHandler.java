@@ -127,13 +127,13 @@ public final class AlterClientQuotasHandler
     QuotaEntity entity = ClientQuotaValidator.parseEntity(parts);
     Map<String, @Nullable Double> changes = new TreeMap<>();
     entry.ops().forEach(op -> changes.put(op.key(), op.remove() ? null : op.value()));
-    EntityConfigUpdater change =
+    EntityConfigUpdater updater =
         new EntityConfigUpdater(metadataCache, zkStores, QuotaConfigPaths.pathOf(entity));
     Runnable apply =
         () ->
-            change.apply(
+            updater.apply(
                 before -> ClientQuotaValidator.apply(entity, before, changes), validateOnly, done);
-    String address = parts.get(ClientQuotaEntityFilter.ADDRESS);
+    String address = parts.get(ClientQuotaEntityFilter.IP);
     boolean setsValue = changes.values().stream().anyMatch(Objects::nonNull);
     // A host's quota can be removed even if its name no longer resolves.
     if (address != null && !ClientQuotaSnapshot.isAddress(address) && setsValue) {

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  */
 public final class AlterConfigsHandler
     implements KafkaApiHandler<AlterConfigs.Request, AlterConfigs.Response> {
-  private final AlterConfigsProcessor alterer;
+  private final AlterConfigsProcessor processor;
 
   /**
    * Creates the handler.
@@ -41,7 +41,7 @@ public final class AlterConfigsHandler
       ZkStores zkStores,
       BrokerConfig config,
       ListenerConfigValidator listenerValidator) {
-    this.alterer = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
+    this.processor = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
   }
 
   @Override
@@ -53,7 +53,7 @@ public final class AlterConfigsHandler
     OrderedAsyncResultCollector<ResourceResponse> outcomes =
         new OrderedAsyncResultCollector<>(
             resources.size(), all -> responder.send(new AlterConfigs.Response(0, all)));
-    RequestEntryDeduplicator<?> duplicates =
+    RequestEntryDeduplicator<?> deduplicator =
         RequestEntryDeduplicator.of(
             resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
@@ -68,12 +68,13 @@ public final class AlterConfigsHandler
                       error.message(),
                       resource.resourceType(),
                       resource.resourceName()));
-      KafkaAdminApiError rejection = AdminRequestZkWriteLimiter.checkConfigResource(duplicates, i);
+      KafkaAdminApiError rejection =
+          AdminRequestZkWriteLimiter.checkConfigResource(deduplicator, i);
       if (rejection != null) {
         done.accept(rejection);
         continue;
       }
-      alterer.alter(
+      processor.alter(
           context,
           resource.resourceType(),
           resource.resourceName(),

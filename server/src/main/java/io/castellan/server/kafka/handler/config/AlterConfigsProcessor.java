@@ -71,7 +71,7 @@ final class AlterConfigsProcessor {
   }
 
   /** The resource being altered: its entity path, its validator and its storage format. */
-  private record Target(String entity, Validator check, StorageFormat format) {}
+  private record Target(String entity, Validator validator, StorageFormat format) {}
 
   /**
    * Alters one resource.
@@ -117,7 +117,7 @@ final class AlterConfigsProcessor {
       before.putAll(passwords.decode(stored, unreadable -> {}));
     }
     Map<String, String> after = change.apply(TopicConfigValidator.mutableCopy(before));
-    target.check.check(before, after);
+    target.validator.check(before, after);
     return target.format == StorageFormat.ENCRYPTED ? encrypt(after, stored) : after;
   }
 

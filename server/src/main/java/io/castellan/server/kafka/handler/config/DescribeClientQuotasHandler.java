@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DescribeClientQuotasHandler
     implements KafkaApiHandler<DescribeClientQuotas.Request, DescribeClientQuotas.Response> {
-  private final Supplier<ClientQuotaSnapshot> rules;
+  private final Supplier<ClientQuotaSnapshot> quotaSnapshot;
 
-  public DescribeClientQuotasHandler(Supplier<ClientQuotaSnapshot> rules) {
-    this.rules = rules;
+  public DescribeClientQuotasHandler(Supplier<ClientQuotaSnapshot> quotaSnapshot) {
+    this.quotaSnapshot = quotaSnapshot;
   }
 
   @Override
@@ -55,7 +55,7 @@ public final class DescribeClientQuotasHandler
       return;
     }
     List<EntryData> entries = new ArrayList<>();
-    rules
+    quotaSnapshot
         .get()
         .all()
         .forEach(
@@ -73,7 +73,7 @@ public final class DescribeClientQuotasHandler
     List<EntityData> parts = new ArrayList<>();
     add(parts, ClientQuotaEntityFilter.USER, entity.user());
     add(parts, ClientQuotaEntityFilter.CLIENT, entity.client());
-    add(parts, ClientQuotaEntityFilter.ADDRESS, entity.address());
+    add(parts, ClientQuotaEntityFilter.IP, entity.address());
     return parts;
   }
 

@@ -100,12 +100,12 @@ public final class DescribeConfigsHandler
             KafkaAclOperation.DESCRIBE_CONFIGS,
             resource.resourceType(),
             resource.resourceName());
-        CacheKey source = cacheKey(resource);
-        List<ConfigDescription> descriptions = cache.get(source);
+        CacheKey cacheKey = cacheKey(resource);
+        List<ConfigDescription> descriptions = cache.get(cacheKey);
         if (descriptions == null) {
-          descriptions = descriptions(source, layers);
+          descriptions = descriptions(cacheKey, layers);
           if (cache.size() < MAX_CACHED) {
-            cache.put(source, descriptions);
+            cache.put(cacheKey, descriptions);
           }
         }
         return toResult(resource, descriptions, request, context.version());
@@ -120,8 +120,8 @@ public final class DescribeConfigsHandler
       List<ConfigDescription> descriptions,
       DescribeConfigs.Request request,
       short version) {
-    List<String> named = resource.configurationKeys();
-    Set<String> keys = named == null ? Set.of() : new HashSet<>(named);
+    List<String> requestedKeys = resource.configurationKeys();
+    Set<String> keys = requestedKeys == null ? Set.of() : new HashSet<>(requestedKeys);
     List<ResourceResult> configs = new ArrayList<>();
     for (ConfigDescription description : descriptions) {
       if (keys.isEmpty() || keys.contains(description.name())) {
@@ -161,13 +161,13 @@ public final class DescribeConfigsHandler
     return new CacheKey(resource.resourceType(), !name.isEmpty(), overrides);
   }
 
-  private List<ConfigDescription> descriptions(CacheKey source, BrokerConfigLayers layers)
+  private List<ConfigDescription> descriptions(CacheKey cacheKey, BrokerConfigLayers layers)
       throws InvalidAdminRequestException {
     try {
-      return switch (source.type) {
-        case ConfigResourceTypes.TOPIC -> ConfigDescription.ofTopic(source.config, layers);
+      return switch (cacheKey.type) {
+        case ConfigResourceTypes.TOPIC -> ConfigDescription.ofTopic(cacheKey.config, layers);
         case ConfigResourceTypes.BROKER ->
-            source.named
+            cacheKey.named
                 ? ConfigDescription.ofBroker(
                     ConfigResourceTypes.layersIncludingInvalid(metadataCache, layers))
                 : ConfigDescription.ofBrokerDefaults(
@@ -175,9 +175,9 @@ public final class DescribeConfigsHandler
         case ConfigResourceTypes.BROKER_LOGGER ->
             ConfigDescription.ofLoggers(LoggerLevelManager.all());
         case ConfigResourceTypes.CLIENT_METRICS ->
-            ConfigDescription.ofClientMetrics(source.config, layers);
-        case ConfigResourceTypes.GROUP -> ConfigDescription.ofGroup(source.config, layers);
-        default -> throw ConfigResourceTypes.unsupported(source.type);
+            ConfigDescription.ofClientMetrics(cacheKey.config, layers);
+        case ConfigResourceTypes.GROUP -> ConfigDescription.ofGroup(cacheKey.config, layers);
+        default -> throw ConfigResourceTypes.unsupported(cacheKey.type);
       };
     } catch (ConfigException e) {
       // The invalid value was written directly to ZooKeeper. Report it so that the operator can fix

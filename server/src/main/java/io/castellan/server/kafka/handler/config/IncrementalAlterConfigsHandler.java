@@ -31,7 +31,7 @@ import java.util.function.IntSupplier;
  */
 public final class IncrementalAlterConfigsHandler
     implements KafkaApiHandler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
-  private final AlterConfigsProcessor alterer;
+  private final AlterConfigsProcessor processor;
   private final IntSupplier brokerId;
 
   /**
@@ -46,7 +46,7 @@ public final class IncrementalAlterConfigsHandler
       ZkStores zkStores,
       BrokerConfig config,
       ListenerConfigValidator listenerValidator) {
-    this.alterer = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
+    this.processor = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
     this.brokerId = metadataCache::brokerId;
   }
 
@@ -59,13 +59,14 @@ public final class IncrementalAlterConfigsHandler
     OrderedAsyncResultCollector<AlterConfigsResourceResponse> outcomes =
         new OrderedAsyncResultCollector<>(
             resources.size(), all -> responder.send(new IncrementalAlterConfigs.Response(0, all)));
-    RequestEntryDeduplicator<?> duplicates =
+    RequestEntryDeduplicator<?> deduplicator =
         RequestEntryDeduplicator.of(
             resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       IncrementalAlterConfigs.Request.AlterConfigsResource resource = resources.get(i);
-      KafkaAdminApiError rejection = AdminRequestZkWriteLimiter.checkConfigResource(duplicates, i);
+      KafkaAdminApiError rejection =
+          AdminRequestZkWriteLimiter.checkConfigResource(deduplicator, i);
       if (rejection != null) {
         outcomes.set(slot, toResult(resource, rejection));
         continue;
@@ -75,7 +76,7 @@ public final class IncrementalAlterConfigsHandler
             slot, toResult(resource, alterLoggers(context, resource, request.validateOnly())));
         continue;
       }
-      alterer.alter(
+      processor.alter(
           context,
           resource.resourceType(),
           resource.resourceName(),

@@ -132,14 +132,14 @@ public final class AlterPartitionHandler
 
   private static IsrChangeRequest toIsrChange(
       int leader, TopicPartition topicPartition, int version, PartitionData partition) {
-    boolean epochs = version >= FIRST_WITH_EPOCHS;
+    boolean hasBrokerEpochs = version >= FIRST_WITH_EPOCHS;
     return new IsrChangeRequest(
         topicPartition,
         leader,
-        epochs
+        hasBrokerEpochs
             ? partition.newIsrWithEpochs().stream().map(BrokerState::brokerId).toList()
             : partition.newIsr(),
-        epochs
+        hasBrokerEpochs
             ? partition.newIsrWithEpochs().stream().map(BrokerState::brokerEpoch).toList()
             : List.of(),
         partition.leaderEpoch(),

@@ -25,7 +25,7 @@ public final class ControlPlaneHandlerContext {
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
   private final ControllerClient controllerClient;
-  private final ReplicaStateChangeApplier host;
+  private final ReplicaStateChangeApplier replicaStateApplier;
   private final HostedPartitionRegistry partitions;
   private final BrokerMetadataReadinessTracker initialMetadata;
 
@@ -33,19 +33,19 @@ public final class ControlPlaneHandlerContext {
    * Creates the context.
    *
    * @param controllerClient holds the broker and controller epochs that fence requests
-   * @param host applies partition state changes
+   * @param replicaStateApplier applies partition state changes
    * @param partitions the partitions that this broker currently hosts
    */
   public ControlPlaneHandlerContext(
       MetadataCache metadataCache,
       ZkStores zkStores,
       ControllerClient controllerClient,
-      ReplicaStateChangeApplier host,
+      ReplicaStateChangeApplier replicaStateApplier,
       HostedPartitionRegistry partitions) {
     this.metadataCache = metadataCache;
     this.zkStores = zkStores;
     this.controllerClient = controllerClient;
-    this.host = host;
+    this.replicaStateApplier = replicaStateApplier;
     this.partitions = partitions;
     this.initialMetadata = new BrokerMetadataReadinessTracker(metadataCache, zkStores, partitions);
   }
@@ -58,8 +58,8 @@ public final class ControlPlaneHandlerContext {
     return initialMetadata.done();
   }
 
-  ReplicaStateChangeApplier host() {
-    return host;
+  ReplicaStateChangeApplier replicaStateApplier() {
+    return replicaStateApplier;
   }
 
   ClusterImage image() {

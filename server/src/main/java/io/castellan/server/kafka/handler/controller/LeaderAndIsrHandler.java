@@ -110,7 +110,7 @@ public final class LeaderAndIsrHandler
                 partition,
                 topic.topicId(),
                 controlPlane
-                    .host()
+                    .replicaStateApplier()
                     .becomeLeaderOrFollower(
                         new io.castellan.server.kafka.partition.LeaderAndIsrState(
                             partition,

@@ -85,6 +85,7 @@ public final class StopReplicaHandler
   private PartitionResult stop(String topic, int partition, int leaderEpoch, boolean delete) {
     TopicPartition topicPartition = new TopicPartition(topic, partition);
     return new PartitionResult(
-        topicPartition, controlPlane.host().stopReplica(topicPartition, leaderEpoch, delete));
+        topicPartition,
+        controlPlane.replicaStateApplier().stopReplica(topicPartition, leaderEpoch, delete));
   }
 }

@@ -42,7 +42,7 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
     }
     delta.setBrokers(brokers);
     for (UpdateMetadata.Request.TopicState topic : request.topicStates()) {
-      put(
+      putTopic(
           delta,
           brokers.keySet(),
           image,
@@ -55,7 +55,7 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
       byTopic.computeIfAbsent(state.topicName(), topic -> new ArrayList<>()).add(state);
     }
     byTopic.forEach(
-        (topic, states) -> put(delta, brokers.keySet(), image, topic, Uuid.ZERO, states));
+        (topic, states) -> putTopic(delta, brokers.keySet(), image, topic, Uuid.ZERO, states));
     return delta;
   }
 
@@ -82,9 +82,9 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
    * Updates one topic. Partitions absent from the request are kept, unless the topic was re-created
    * with a new ID.
    */
-  private static void put(
+  private static void putTopic(
       ClusterDelta delta,
-      Set<Integer> live,
+      Set<Integer> liveBrokers,
       ClusterImage image,
       String name,
       Uuid id,
@@ -99,13 +99,13 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
       while (!changes.isEmpty() && changes.firstKey() <= existing.partition()) {
         UpdateMetadata.Request.PartitionState state = changes.pollFirstEntry().getValue();
         updated = state.partitionIndex() == existing.partition();
-        add(partitions, live, state);
+        addUnlessDeleted(partitions, liveBrokers, state);
       }
       if (!updated) {
         partitions.add(existing);
       }
     }
-    changes.values().forEach(state -> add(partitions, live, state));
+    changes.values().forEach(state -> addUnlessDeleted(partitions, liveBrokers, state));
     if (partitions.isEmpty()) {
       delta.removeTopic(name);
       delta.putTopicConfig(name, Map.of());
@@ -115,9 +115,9 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
     }
   }
 
-  private static void add(
+  private static void addUnlessDeleted(
       List<PartitionImage> partitions,
-      Set<Integer> live,
+      Set<Integer> liveBrokers,
       UpdateMetadata.Request.PartitionState state) {
     if (state.leader() != LEADER_DURING_DELETE) {
       partitions.add(
@@ -131,7 +131,7 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
               // An offline replica on a live broker is in a failed log directory.
               state.offlineReplicas().isEmpty()
                   ? List.of()
-                  : state.offlineReplicas().stream().filter(live::contains).toList()));
+                  : state.offlineReplicas().stream().filter(liveBrokers::contains).toList()));
     }
   }
 

@@ -37,7 +37,7 @@ final class DelayedFetch {
   private final int minBytes;
   private final FetchParams params;
   private long deadlineNanos;
-  private @Nullable DelayedFetchTrigger wait;
+  private @Nullable DelayedFetchTrigger trigger;
   private @Nullable ScheduledFuture<?> timer;
   private final Runnable onClosed = this::cancel;
   private final Runnable onInputClosed = this::expire;
@@ -75,49 +75,49 @@ final class DelayedFetch {
   }
 
   private void tryComplete() {
-    FetchReadAttempt pass =
+    FetchReadAttempt attempt =
         new FetchReadAttempt(partitions, context, fetchContext, params, minBytes, maxBytes);
     try {
-      pass.read();
+      attempt.read();
     } catch (RuntimeException e) {
-      fail(pass, e);
+      fail(attempt, e);
       return;
     }
-    if (pass.isFullyRead() && !canComplete(pass)) {
-      pass.discard();
-      delay(pass);
+    if (attempt.isFullyRead() && !canComplete(attempt)) {
+      attempt.discard();
+      delay(attempt);
       return;
     }
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
-    if (!pass.isFullyRead() || !pass.isInPageCache() || needsConversion(pass)) {
+    if (!attempt.isFullyRead() || !attempt.isInPageCache() || needsConversion(attempt)) {
       ColdFetchSlices backfill =
           ColdFetchSlices.create(backfillScheduler, params.replica() != null);
-      readExecutor.execute(() -> continueOffEventLoop(pass, backfill));
+      readExecutor.execute(() -> continueOffEventLoop(attempt, backfill));
       return;
     }
-    if (pass.readRecentData()) {
+    if (attempt.readRecentData()) {
       backfillScheduler.onTailRead();
     }
-    send(pass);
+    send(attempt);
   }
 
   /**
    * Closes the connection after an unexpected error. After a delay or on another thread there is no
    * caller to catch it, and the connection would hang.
    */
-  private void fail(FetchReadAttempt pass, RuntimeException e) {
+  private void fail(FetchReadAttempt attempt, RuntimeException e) {
     log.error("Unexpected error while handling a fetch request=[{}]", context, e);
-    pass.discard();
+    attempt.discard();
     responder.close("unexpected error while handling a fetch");
   }
 
-  private boolean canComplete(FetchReadAttempt pass) {
-    return pass.mustRespond() || pass.hasEnoughBytes() || remainingNanos() <= 0;
+  private boolean canComplete(FetchReadAttempt attempt) {
+    return attempt.mustRespond() || attempt.hasEnoughBytes() || remainingNanos() <= 0;
   }
 
-  private boolean needsConversion(FetchReadAttempt pass) {
-    return pass.bytes() > 0 && context.version() < FetchReadAttempt.FIRST_WITH_BATCHES;
+  private boolean needsConversion(FetchReadAttempt attempt) {
+    return attempt.bytes() > 0 && context.version() < FetchReadAttempt.FIRST_WITH_BATCHES;
   }
 
   private static long maxBytesInQuotaWindow(RequestContext context) {
@@ -128,17 +128,17 @@ final class DelayedFetch {
    * Sends the response. As in Apache Kafka, a consumer over its quota gets an empty response and
    * fetches again after the throttle time.
    */
-  private void send(FetchReadAttempt pass) {
+  private void send(FetchReadAttempt attempt) {
     if (params.replica() == null
-        && context.recordQuotaUsage(QUOTA_KEY, (double) pass.bytes()) > 0) {
+        && context.recordQuotaUsage(QUOTA_KEY, (double) attempt.bytes()) > 0) {
       context
           .quotas()
           .unrecord(
-              QUOTA_KEY, context.principal().name(), context.clientId(), (double) pass.bytes());
-      pass.discard();
+              QUOTA_KEY, context.principal().name(), context.clientId(), (double) attempt.bytes());
+      attempt.discard();
       responder.send(FetchHandler.errorResponse(ErrorCode.NONE, fetchContext.sessionId()));
     } else {
-      responder.send(pass.response(topicStats));
+      responder.send(attempt.response(topicStats));
     }
   }
 
@@ -150,29 +150,29 @@ final class DelayedFetch {
    * Continues on a reader lane, so that a consumer reading old data does not block the other
    * connections of its event loop.
    */
-  private void continueOffEventLoop(FetchReadAttempt pass, ColdFetchSlices backfill) {
+  private void continueOffEventLoop(FetchReadAttempt attempt, ColdFetchSlices backfill) {
     try (backfill) {
-      completeOrDelay(pass, backfill);
+      completeOrDelay(attempt, backfill);
       backfill.readAhead();
     }
   }
 
-  private void completeOrDelay(FetchReadAttempt pass, ColdFetchSlices backfill) {
+  private void completeOrDelay(FetchReadAttempt attempt, ColdFetchSlices backfill) {
     boolean ready;
     try {
-      pass.readDeferred();
-      ready = canComplete(pass) && prepare(pass, backfill);
+      attempt.readDeferred();
+      ready = canComplete(attempt) && prepare(attempt, backfill);
     } catch (RuntimeException e) {
-      fail(pass, e);
+      fail(attempt, e);
       return;
     }
     if (ready) {
-      send(pass);
+      send(attempt);
       return;
     }
-    pass.discard();
+    attempt.discard();
     try {
-      context.eventLoop().execute(() -> delay(pass));
+      context.eventLoop().execute(() -> delay(attempt));
     } catch (RejectedExecutionException eventLoopShutDown) {
       responder.sendNoResponse();
     }
@@ -183,27 +183,27 @@ final class DelayedFetch {
    *
    * @return false if down-conversion left no data and the fetch can keep waiting
    */
-  private boolean prepare(FetchReadAttempt pass, ColdFetchSlices backfill) {
-    if (!needsConversion(pass)) {
-      pass.loadIntoPageCache(backfill);
+  private boolean prepare(FetchReadAttempt attempt, ColdFetchSlices backfill) {
+    if (!needsConversion(attempt)) {
+      attempt.loadIntoPageCache(backfill);
       return true;
     }
-    pass.convert(readExecutor);
-    return pass.bytes() > 0 || pass.mustRespond() || remainingNanos() <= 0;
+    attempt.convert(readExecutor);
+    return attempt.bytes() > 0 || attempt.mustRespond() || remainingNanos() <= 0;
   }
 
-  private void delay(FetchReadAttempt pass) {
-    DelayedFetchTrigger next =
+  private void delay(FetchReadAttempt attempt) {
+    DelayedFetchTrigger newTrigger =
         new DelayedFetchTrigger(
-            Math.max(1, pass.missingBytes()),
-            pass.watches(),
+            Math.max(1, attempt.missingBytes()),
+            attempt.watches(),
             () -> context.eventLoop().execute(this::onWoken));
-    wait = next;
-    timer = context.eventLoop().schedule(next::wake, remainingNanos(), TimeUnit.NANOSECONDS);
+    trigger = newTrigger;
+    timer = context.eventLoop().schedule(newTrigger::wake, remainingNanos(), TimeUnit.NANOSECONDS);
     context.closeHooks().add(onClosed);
-    fetchContext.onWakeup(next::wake);
-    if (!next.isDone()) {
-      next.start();
+    fetchContext.onWakeup(newTrigger::wake);
+    if (!newTrigger.isDone()) {
+      newTrigger.start();
     }
     context.closeHooks().addInputClosedHook(onInputClosed);
   }
@@ -211,15 +211,15 @@ final class DelayedFetch {
   /** Ends the delay early because the client has half-closed the connection and may be gone. */
   private void expire() {
     deadlineNanos = System.nanoTime();
-    if (wait != null) {
-      wait.wake();
+    if (trigger != null) {
+      trigger.wake();
     }
   }
 
   private void onWoken() {
     stopTimer();
-    if (wait != null) {
-      wait = null;
+    if (trigger != null) {
+      trigger = null;
       fetchContext.refresh();
       tryComplete();
     }
@@ -235,9 +235,9 @@ final class DelayedFetch {
   /** Abandons the fetch because the connection has closed. */
   private void cancel() {
     stopTimer();
-    if (wait != null) {
-      wait.cancel();
-      wait = null;
+    if (trigger != null) {
+      trigger.cancel();
+      trigger = null;
     }
     responder.sendNoResponse();
   }

@@ -33,16 +33,17 @@ final class FetchDownConverter {
    * markers, continues with the following data, up to the limit of the isolation level.
    *
    * @param result the partition result that the slice belongs to
-   * @param found the slice; this method takes ownership of it
+   * @param firstSlice the slice; this method takes ownership of it
    */
-  PartitionFetchResult convert(PartitionFetchResult result, LogSegmentSlice found, LogView view) {
+  PartitionFetchResult convert(
+      PartitionFetchResult result, LogSegmentSlice firstSlice, LogView view) {
     long offset = result.target().request().fetchOffset();
-    LogSegmentSlice slice = found;
+    LogSegmentSlice slice = firstSlice;
     try {
       while (true) {
         DownConvertedLogSlice.StartResult conversion =
             DownConvertedLogSlice.start(
-                slice, conversionOptions(result, slice.sizeInBytes()), executor);
+                slice, conversionParams(result, slice.sizeInBytes()), executor);
         if (conversion.error() != ErrorCode.NONE) {
           return PartitionFetchResult.failed(result.topic(), result.target(), conversion.error());
         }
@@ -70,7 +71,7 @@ final class FetchDownConverter {
     }
   }
 
-  private DownConvertedLogSlice.Params conversionOptions(
+  private DownConvertedLogSlice.Params conversionParams(
       PartitionFetchResult result, int sliceBytes) {
     return new DownConvertedLogSlice.Params(
         version < 2 ? 0 : 1,

@@ -62,7 +62,7 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
   /**
    * Creates the handler.
    *
-   * @param table the partitions that this broker hosts
+   * @param registry the partitions that this broker hosts
    * @param cluster looks up the other partitions
    * @param sessions the broker's fetch session cache
    * @param readExecutor runs blocking disk reads
@@ -71,14 +71,14 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
    * @param throttle the leader-side replication throttle
    */
   public FetchHandler(
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       ClusterMetadataLookup cluster,
       FetchSessionCache sessions,
       Executor readExecutor,
       FetchLimits limits,
       BrokerTopicStats topicStats,
       ReplicationThrottle throttle) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
     this.sessions = sessions;
     this.readExecutor = readExecutor;
     this.limits = limits;

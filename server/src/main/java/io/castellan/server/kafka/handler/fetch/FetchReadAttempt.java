@@ -128,9 +128,9 @@ final class FetchReadAttempt {
       return PartitionFetchResult.failed(topic, target, found.error());
     }
     PartitionRole role = partition.role();
-    ErrorCode fenced = role.checkLeaderEpoch(requested.currentLeaderEpoch());
-    if (fenced != ErrorCode.NONE) {
-      return PartitionFetchResult.failed(topic, target, fenced);
+    ErrorCode epochError = role.checkLeaderEpoch(requested.currentLeaderEpoch());
+    if (epochError != ErrorCode.NONE) {
+      return PartitionFetchResult.failed(topic, target, epochError);
     }
     if (replica != null && !role.replicas().contains(replica.brokerId())) {
       return PartitionFetchResult.failed(topic, target, replica.notReplicaError(requested));
@@ -261,10 +261,10 @@ final class FetchReadAttempt {
           bytesBeyondLimit += countBytesBeyondLimit(view, requested.fetchOffset(), slice, mayBlock);
         }
       }
-      PartitionFetchResult found =
+      PartitionFetchResult result =
           PartitionFetchResult.of(topic, target, view, slice, maxBytes, aborted);
       slice = null;
-      return found;
+      return result;
     } catch (StorageException e) {
       log.error("Failed to read the log partition={}-{}", topic, requested.partition(), e);
       return PartitionFetchResult.failed(topic, target, ErrorCode.KAFKA_STORAGE_ERROR);
@@ -282,14 +282,14 @@ final class FetchReadAttempt {
   private int countBytesBeyondLimit(
       LogView view, long offset, LogSegmentSlice slice, boolean mayBlock) {
     int requested = (int) Math.min(slice.sizeInBytes() + missingBytes(), Integer.MAX_VALUE);
-    LogReadResult longer = view.read(offset, requested, isolation, true, mayBlock);
-    LogSegmentSlice all = longer == null ? null : longer.slice();
-    if (all == null) {
+    LogReadResult extendedRead = view.read(offset, requested, isolation, true, mayBlock);
+    LogSegmentSlice extendedSlice = extendedRead == null ? null : extendedRead.slice();
+    if (extendedSlice == null) {
       return 0;
     }
-    int ready = all.sizeInBytes();
-    all.release();
-    return Math.max(0, ready - slice.sizeInBytes());
+    int availableBytes = extendedSlice.sizeInBytes();
+    extendedSlice.release();
+    return Math.max(0, availableBytes - slice.sizeInBytes());
   }
 
   /** Returns the error if a client of this version cannot read the partition's format, or NONE. */
@@ -311,7 +311,7 @@ final class FetchReadAttempt {
    * @param executor converts the remaining data while the response is sent
    */
   void convert(Executor executor) {
-    FetchDownConverter conversion = new FetchDownConverter(context.version(), isolation, executor);
+    FetchDownConverter converter = new FetchDownConverter(context.version(), isolation, executor);
     bytes = 0;
     for (int i = 0; i < results.size(); i++) {
       PartitionFetchResult before = results.get(i);
@@ -321,7 +321,7 @@ final class FetchReadAttempt {
         // Give up ownership first, so that the slice is not released twice if the conversion
         // throws.
         results.set(i, before.withoutSlice());
-        PartitionFetchResult converted = conversion.convert(before, slice, view);
+        PartitionFetchResult converted = converter.convert(before, slice, view);
         results.set(i, converted);
         mustRespond |= converted.error() != ErrorCode.NONE;
         bytes += converted.sizeInBytes();

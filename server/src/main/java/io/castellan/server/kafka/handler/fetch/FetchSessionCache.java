@@ -135,12 +135,12 @@ public final class FetchSessionCache {
 
   private static boolean hasDuplicates(List<FetchRequestPartition> partitions) {
     for (int i = 1; i < partitions.size(); i++) {
-      FetchRequestPartition one = partitions.get(i);
+      FetchRequestPartition partition = partitions.get(i);
       for (int j = 0; j < i; j++) {
-        FetchRequestPartition other = partitions.get(j);
-        if (one.request().partition() == other.request().partition()
-            && one.topicId().equals(other.topicId())
-            && one.topic().equals(other.topic())) {
+        FetchRequestPartition earlier = partitions.get(j);
+        if (partition.request().partition() == earlier.request().partition()
+            && partition.topicId().equals(earlier.topicId())
+            && partition.topic().equals(earlier.topic())) {
           return true;
         }
       }

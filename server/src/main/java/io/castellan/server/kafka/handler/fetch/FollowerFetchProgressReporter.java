@@ -109,8 +109,8 @@ final class FollowerFetchProgressReporter {
     }
 
     @Override
-    public void wake(boolean records) {
-      target.wake(records);
+    public void wake(boolean hasRecords) {
+      target.wake(hasRecords);
     }
   }
 
@@ -131,11 +131,11 @@ final class FollowerFetchProgressReporter {
       byLane.computeIfAbsent(entry.partition.lane(), lane -> new ArrayList<>()).add(entry);
     }
     byLane.forEach(
-        (lane, all) ->
+        (lane, laneEntries) ->
             runOnLane(
-                all.get(0).partition,
+                laneEntries.get(0).partition,
                 () ->
-                    all.forEach(
+                    laneEntries.forEach(
                         entry ->
                             entry.partition.parkFollower(
                                 new ParkedSessionPartition(entry.target, brokerId),
@@ -143,12 +143,12 @@ final class FollowerFetchProgressReporter {
                                 entry.view))));
   }
 
-  private static void runOnLane(HostedPartitionHandle entry, Runnable task) {
-    if (entry.canRunInline()) {
+  private static void runOnLane(HostedPartitionHandle partition, Runnable task) {
+    if (partition.canRunInline()) {
       // Run inline, because producers with acks=all are waiting for the follower's progress.
-      entry.lane().executeInline(task);
+      partition.lane().executeInline(task);
     } else {
-      entry.lane().execute(task);
+      partition.lane().execute(task);
     }
   }
 
@@ -174,10 +174,12 @@ final class FollowerFetchProgressReporter {
   void report() {
     reported = true;
     unreported.forEach(
-        (lane, all) ->
+        (lane, laneEntries) ->
             runOnLane(
-                all.get(0).partition(),
-                () -> all.forEach(entry -> entry.partition().onFollowerFetch(entry.fetch()))));
+                laneEntries.get(0).partition(),
+                () ->
+                    laneEntries.forEach(
+                        entry -> entry.partition().onFollowerFetch(entry.fetch()))));
     unreported.clear();
   }
 }

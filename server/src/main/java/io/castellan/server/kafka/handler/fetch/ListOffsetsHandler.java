@@ -58,13 +58,16 @@ public final class ListOffsetsHandler
   /**
    * Creates the handler.
    *
-   * @param table the partitions that this broker hosts
+   * @param registry the partitions that this broker hosts
    * @param cluster looks up the other partitions
    * @param reads runs blocking disk reads
    */
   public ListOffsetsHandler(
-      HostedPartitionRegistry table, ClusterMetadataLookup cluster, Executor reads, Clock clock) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+      HostedPartitionRegistry registry,
+      ClusterMetadataLookup cluster,
+      Executor reads,
+      Clock clock) {
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
     this.reads = new DiskReadExecutor(reads);
     this.clock = clock;
   }
@@ -160,9 +163,9 @@ public final class ListOffsetsHandler
       return errorResult(requested, found.error());
     }
     PartitionRole role = found.partition().role();
-    ErrorCode fenced = role.checkLeaderEpoch(requested.currentLeaderEpoch());
-    if (fenced != ErrorCode.NONE) {
-      return errorResult(requested, fenced);
+    ErrorCode epochError = role.checkLeaderEpoch(requested.currentLeaderEpoch());
+    if (epochError != ErrorCode.NONE) {
+      return errorResult(requested, epochError);
     }
     LogView view = found.partition().view();
     try {

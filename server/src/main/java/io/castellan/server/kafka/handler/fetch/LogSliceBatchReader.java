@@ -41,9 +41,9 @@ final class LogSliceBatchReader {
     while (!records.next()) {
       int from = readPosition - window.readableBytes() + records.position();
       int remaining = slice.sizeInBytes() - from;
-      int entry = entryBytes();
-      int length = Math.min(remaining, Math.max(WINDOW_BYTES, entry));
-      if (entry > remaining || length <= window.readableBytes() - records.position()) {
+      int entrySize = entryBytes();
+      int length = Math.min(remaining, Math.max(WINDOW_BYTES, entrySize));
+      if (entrySize > remaining || length <= window.readableBytes() - records.position()) {
         return false; // the slice is exhausted or ends in a partial entry
       }
       fill(from, length);
@@ -56,13 +56,14 @@ final class LogSliceBatchReader {
    * in the window.
    */
   private int entryBytes() {
-    int at = records.position();
-    return window.readableBytes() - at < RecordBatch.LOG_OVERHEAD
+    int position = records.position();
+    return window.readableBytes() - position < RecordBatch.LOG_OVERHEAD
         ? 0
         : (int)
             Math.min(
                 Integer.MAX_VALUE,
-                (long) window.getInt(at + RecordBatch.LOG_OVERHEAD - 4) + RecordBatch.LOG_OVERHEAD);
+                (long) window.getInt(position + RecordBatch.LOG_OVERHEAD - 4)
+                    + RecordBatch.LOG_OVERHEAD);
   }
 
   private void fill(int from, int length) {

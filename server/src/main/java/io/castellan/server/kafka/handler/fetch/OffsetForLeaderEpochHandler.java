@@ -24,8 +24,9 @@ public final class OffsetForLeaderEpochHandler
     implements KafkaApiHandler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
   private final RequestedPartitionResolver partitions;
 
-  public OffsetForLeaderEpochHandler(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+  public OffsetForLeaderEpochHandler(
+      HostedPartitionRegistry registry, ClusterMetadataLookup cluster) {
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
   }
 
   @Override

@@ -53,14 +53,15 @@ public final class ConsumerGroupDescribeHandler
       RequestContext context,
       ConsumerGroupDescribe.Request request,
       KafkaResponder<ConsumerGroupDescribe.Response> responder) {
-    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groupIds());
-    List<String> groupIds = duplicates.distinct();
+    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groupIds());
+    List<String> groupIds = deduplicator.distinct();
     OrderedAsyncResultCollector<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
         new OrderedAsyncResultCollector<>(
             groupIds.size(),
             described ->
                 responder.send(
-                    new ConsumerGroupDescribe.Response(0, duplicates.expand(context, described))));
+                    new ConsumerGroupDescribe.Response(
+                        0, deduplicator.expand(context, described))));
     for (int i = 0; i < groupIds.size(); i++) {
       int resultIndex = i;
       String groupId = groupIds.get(i);

@@ -42,14 +42,15 @@ public final class DescribeGroupsHandler
       RequestContext context,
       DescribeGroups.Request request,
       KafkaResponder<DescribeGroups.Response> responder) {
-    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groups());
-    List<String> ids = duplicates.distinct();
+    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groups());
+    List<String> ids = deduplicator.distinct();
     int count = ids.size();
     boolean reportsNotFound = context.version() >= NOT_FOUND_SINCE;
     OrderedAsyncResultCollector<DescribeGroups.Response.DescribedGroup> outcomes =
         new OrderedAsyncResultCollector<>(
             count,
-            all -> responder.send(new DescribeGroups.Response(0, duplicates.expand(context, all))));
+            all ->
+                responder.send(new DescribeGroups.Response(0, deduplicator.expand(context, all))));
     for (int i = 0; i < count; i++) {
       int resultIndex = i;
       String groupId = ids.get(i);

@@ -102,11 +102,13 @@ final class OffsetFetchQuery {
    * metadata can add kilobytes to the response.
    */
   private static <T> List<RequestedTopic> deduplicate(
-      List<T> topics, Function<T, TopicNameOrId> naming, Function<T, List<Integer>> partitions) {
+      List<T> topics,
+      Function<T, TopicNameOrId> topicRefOf,
+      Function<T, List<Integer>> partitions) {
     Map<TopicNameOrId, Set<Integer>> requested = new LinkedHashMap<>();
     for (T topic : topics) {
       requested
-          .computeIfAbsent(naming.apply(topic), name -> new LinkedHashSet<>())
+          .computeIfAbsent(topicRefOf.apply(topic), name -> new LinkedHashSet<>())
           .addAll(partitions.apply(topic));
     }
     return requested.entrySet().stream()

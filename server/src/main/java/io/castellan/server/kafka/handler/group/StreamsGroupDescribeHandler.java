@@ -38,14 +38,14 @@ public final class StreamsGroupDescribeHandler
       RequestContext context,
       StreamsGroupDescribe.Request request,
       KafkaResponder<StreamsGroupDescribe.Response> responder) {
-    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groupIds());
-    List<String> ids = duplicates.distinct();
+    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groupIds());
+    List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<DescribedGroup> outcomes =
         new OrderedAsyncResultCollector<>(
             ids.size(),
             described ->
                 responder.send(
-                    new StreamsGroupDescribe.Response(0, duplicates.expand(context, described))));
+                    new StreamsGroupDescribe.Response(0, deduplicator.expand(context, described))));
     for (int i = 0; i < ids.size(); i++) {
       int slot = i;
       String groupId = ids.get(i);

@@ -28,7 +28,7 @@ public final class ApiVersionsHandler
   /** The first version whose clients accept a minimum feature level of 0 (KIP-1022). */
   private static final int FIRST_WITH_LEVEL_0 = 4;
 
-  private final KafkaApiHandlerRegistry table;
+  private final KafkaApiHandlerRegistry registry;
   private final int brokerId;
   private final String clusterId;
   private final Supplier<FinalizedFeatures> features;
@@ -36,16 +36,16 @@ public final class ApiVersionsHandler
   /**
    * Creates the handler.
    *
-   * @param table all registered handlers, including this one
+   * @param registry all registered handlers, including this one
    * @param features supplies the cluster's finalized features
    */
   public ApiVersionsHandler(
-      KafkaApiHandlerRegistry table,
+      KafkaApiHandlerRegistry registry,
       int brokerId,
       String clusterId,
       Supplier<FinalizedFeatures> features) {
     this.features = features;
-    this.table = table;
+    this.registry = registry;
     this.brokerId = brokerId;
     this.clusterId = clusterId;
   }
@@ -77,12 +77,12 @@ public final class ApiVersionsHandler
   }
 
   private List<ApiVersions.Response.ApiVersion> versions() {
-    return table.servedApis().stream()
-        .filter(served -> table.maxAdvertisedVersion(served) >= served.minVersion())
+    return registry.servedApis().stream()
+        .filter(served -> registry.maxAdvertisedVersion(served) >= served.minVersion())
         .map(
             served ->
                 new ApiVersions.Response.ApiVersion(
-                    served.api().id(), served.minVersion(), table.maxAdvertisedVersion(served)))
+                    served.api().id(), served.minVersion(), registry.maxAdvertisedVersion(served)))
         .toList();
   }
 

@@ -199,9 +199,9 @@ final class EncodedTopicMetadataCache {
       }
       ByteBuf bytes = buffers.directBuffer(size, size);
       all.forEach(bytes::writeBytes);
-      ByteBuf first = bytes.retainedDuplicate();
+      ByteBuf callerCopy = bytes.retainedDuplicate();
       release(allTopics.getAndSet(new EncodedTopicList(topics, bytes)));
-      return first;
+      return callerCopy;
     }
 
     void release() {

@@ -91,7 +91,7 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
     private final int version;
     private final Metadata.Request request;
     private final RequestContext context;
-    private final TopicMetadataBuilder view;
+    private final TopicMetadataBuilder topicBuilder;
     private int creations;
 
     TopicResolver(ClusterImage current, RequestContext context, Metadata.Request request) {
@@ -99,7 +99,7 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
       this.version = context.version();
       this.request = request;
       this.context = context;
-      this.view = new TopicMetadataBuilder(current, context.listenerName(), version);
+      this.topicBuilder = new TopicMetadataBuilder(current, context.listenerName(), version);
     }
 
     List<Topic> topics() {
@@ -118,12 +118,12 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
           topics.add(topic(topic));
         }
       }
-      return encodedTopics.selected(view, topics);
+      return encodedTopics.selected(topicBuilder, topics);
     }
 
     private List<Topic> allTopics() {
       if (!request.includeTopicAuthorizedOperations() && !context.authorizer().isConfigured()) {
-        return encodedTopics.all(view);
+        return encodedTopics.all(topicBuilder);
       }
       List<Record> topics = new ArrayList<>();
       for (TopicImage topic : current.topics().values()) {
@@ -131,7 +131,7 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
           topics.add(existingTopic(topic));
         }
       }
-      return encodedTopics.selected(view, topics);
+      return encodedTopics.selected(topicBuilder, topics);
     }
 
     private Record topic(Metadata.Request.Topic requested) {
@@ -212,7 +212,7 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
      */
     private Record existingTopic(TopicImage topic) {
       return request.includeTopicAuthorizedOperations()
-          ? view.topic(
+          ? topicBuilder.topic(
               topic, AuthorizedOperations.forResource(context, ResourceType.TOPIC, topic.name()))
           : topic;
     }

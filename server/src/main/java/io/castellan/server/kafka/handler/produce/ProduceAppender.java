@@ -30,7 +30,7 @@ public final class ProduceAppender {
   private static final int ABORTABLE_SINCE = 11;
   private static final int ADDED_SINCE = 12;
 
-  private final TxnPartitionVerifier membership;
+  private final TxnPartitionVerifier partitionVerifier;
   private final BooleanSupplier verificationEnabled;
 
   /**
@@ -39,8 +39,9 @@ public final class ProduceAppender {
    * @param verificationEnabled the value of {@code transaction.partition.verification.enable}:
    *     whether to verify partitions that the client has added itself
    */
-  public ProduceAppender(TxnPartitionVerifier membership, BooleanSupplier verificationEnabled) {
-    this.membership = membership;
+  public ProduceAppender(
+      TxnPartitionVerifier partitionVerifier, BooleanSupplier verificationEnabled) {
+    this.partitionVerifier = partitionVerifier;
     this.verificationEnabled = verificationEnabled;
   }
 
@@ -104,9 +105,10 @@ public final class ProduceAppender {
                     }
                   };
               if (addsPartition) {
-                membership.add(producer, partition.topicPartition(), onCoordinatorResponse);
+                partitionVerifier.add(producer, partition.topicPartition(), onCoordinatorResponse);
               } else {
-                membership.verify(producer, partition.topicPartition(), onCoordinatorResponse);
+                partitionVerifier.verify(
+                    producer, partition.topicPartition(), onCoordinatorResponse);
               }
             }),
         options.context.taskBatcher());

@@ -35,7 +35,7 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
   /**
    * Creates the handler.
    *
-   * @param table the partitions that this broker hosts
+   * @param registry the partitions that this broker hosts
    * @param cluster looks up the other partitions
    * @param appender appends the batches
    * @param topicStats records produce metrics
@@ -43,7 +43,7 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
    *     advertising the versions that need topic IDs before the producer reconnects
    */
   public ProduceHandler(
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       ClusterMetadataLookup cluster,
       ProduceAppender appender,
       BrokerTopicStats topicStats,
@@ -51,7 +51,7 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
     this.onTopicWithoutId = onTopicWithoutId;
     this.appender = appender;
     this.topicStats = topicStats;
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
   }
 
   @Override

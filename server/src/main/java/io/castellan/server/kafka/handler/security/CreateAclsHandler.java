@@ -39,7 +39,7 @@ public final class CreateAclsHandler
   }
 
   /** The ACLs to add to one resource, and the indexes of their results in the response. */
-  private record Addition(List<KafkaAclEntry> rules, List<Integer> resultIndexes) {}
+  private record Addition(List<KafkaAclEntry> entries, List<Integer> resultIndexes) {}
 
   @Override
   public void handle(
@@ -66,12 +66,12 @@ public final class CreateAclsHandler
           throw new InvalidAdminRequestException(
               ErrorCode.SECURITY_DISABLED, KafkaAclErrorMessages.NO_AUTHORIZER);
         }
-        KafkaAclEntry rule = toAclEntry(creations.get(i));
+        KafkaAclEntry entry = toAclEntry(creations.get(i));
         Addition addition =
             additions.computeIfAbsent(
                 toResourcePattern(creations.get(i)),
                 key -> new Addition(new ArrayList<>(), new ArrayList<>()));
-        addition.rules.add(rule);
+        addition.entries.add(entry);
         addition.resultIndexes.add(i);
       } catch (InvalidAdminRequestException e) {
         outcomes.set(i, new AclCreationResult(e.error().code().code(), e.error().message()));
@@ -92,7 +92,7 @@ public final class CreateAclsHandler
             store.update(
                 pattern,
                 list -> {
-                  list.addAll(addition.rules);
+                  list.addAll(addition.entries);
                   return list;
                 },
                 error ->
@@ -107,8 +107,8 @@ public final class CreateAclsHandler
   private static ResourcePattern toResourcePattern(AclCreation creation)
       throws InvalidAdminRequestException {
     ResourceType type = ResourceType.fromCode(creation.resourceType());
-    byte kind = creation.resourcePatternType();
-    if (type == null || (kind != LITERAL && kind != PREFIXED)) {
+    byte patternType = creation.resourcePatternType();
+    if (type == null || (patternType != LITERAL && patternType != PREFIXED)) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "The ACL has an unknown resource type or pattern type.");
     }
@@ -122,7 +122,7 @@ public final class CreateAclsHandler
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
     }
-    return new ResourcePattern(type, creation.resourceName(), kind == PREFIXED);
+    return new ResourcePattern(type, creation.resourceName(), patternType == PREFIXED);
   }
 
   private static KafkaAclEntry toAclEntry(AclCreation creation)

@@ -24,7 +24,7 @@ public final class DelegationTokenService {
   private static final Principal NO_REQUESTER = new Principal("", "");
 
   private final DelegationTokenSettings settings;
-  private final @Nullable DelegationTokenHmacs secrets;
+  private final @Nullable DelegationTokenHmacs hmacs;
   private final ZkDelegationTokenStore store;
   private final MetadataCache metadataCache;
   private final Clock clock;
@@ -32,16 +32,16 @@ public final class DelegationTokenService {
   /**
    * Creates the service.
    *
-   * @param secrets null if delegation tokens are disabled
+   * @param hmacs null if delegation tokens are disabled
    */
   public DelegationTokenService(
       DelegationTokenSettings settings,
-      @Nullable DelegationTokenHmacs secrets,
+      @Nullable DelegationTokenHmacs hmacs,
       MetadataCache metadataCache,
       ZkStores zkStores,
       Clock clock) {
     this.settings = settings;
-    this.secrets = secrets;
+    this.hmacs = hmacs;
     this.store = zkStores.tokenStore();
     this.metadataCache = metadataCache;
     this.clock = clock;
@@ -58,7 +58,7 @@ public final class DelegationTokenService {
         || context.authenticator().isTokenAuthenticated()) {
       return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
     }
-    if (secrets == null) {
+    if (hmacs == null) {
       return ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
     }
     return requiresController && !metadataCache.isController()
@@ -75,7 +75,7 @@ public final class DelegationTokenService {
 
   /** Returns the token's HMAC, which its holder authenticates with. */
   byte[] secret(DelegationToken token) {
-    return secrets == null ? new byte[0] : secrets.hmac(token);
+    return hmacs == null ? new byte[0] : hmacs.hmac(token);
   }
 
   Collection<DelegationToken> all() {
@@ -115,12 +115,12 @@ public final class DelegationTokenService {
   /** Renews a token. A negative period means the configured default. */
   void renew(Principal caller, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
     long renewPeriodMs = periodMs < 0 ? settings.expiryTimeMs() : periodMs;
-    change(caller, secret, done, (token) -> extended(token, renewPeriodMs));
+    updateToken(caller, secret, done, (token) -> extended(token, renewPeriodMs));
   }
 
   /** Expires a token after a period, or immediately if the period is negative. */
   void expire(Principal caller, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
-    change(caller, secret, done, token -> periodMs < 0 ? null : extended(token, periodMs));
+    updateToken(caller, secret, done, token -> periodMs < 0 ? null : extended(token, periodMs));
   }
 
   private DelegationToken extended(DelegationToken token, long periodMs) {
@@ -128,12 +128,12 @@ public final class DelegationTokenService {
     return token.withExpiry(nowMs + Math.min(periodMs, Long.MAX_VALUE - nowMs));
   }
 
-  private void change(
+  private void updateToken(
       Principal caller,
       byte[] secret,
       BiConsumer<ErrorCode, Long> done,
       Function<DelegationToken, @Nullable DelegationToken> change) {
-    DelegationToken token = secrets == null ? null : secrets.findByHmac(all(), secret);
+    DelegationToken token = hmacs == null ? null : hmacs.findByHmac(all(), secret);
     long nowMs = clock.wallClockMs();
     if (token == null) {
       done.accept(ErrorCode.DELEGATION_TOKEN_NOT_FOUND, -1L);

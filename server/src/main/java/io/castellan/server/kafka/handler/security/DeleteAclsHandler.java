@@ -95,7 +95,8 @@ public final class DeleteAclsHandler
       List<IndexedFilter> filters, OrderedAsyncResultCollector<FilterResult> results) {
     List<ResourcePattern> patterns =
         store.snapshot().acls().keySet().stream()
-            .filter(pattern -> filters.stream().anyMatch(slot -> slot.filter.matches(pattern)))
+            .filter(
+                pattern -> filters.stream().anyMatch(indexed -> indexed.filter.matches(pattern)))
             .toList();
     OrderedAsyncResultCollector<List<DeletedAcl>> outcomes =
         new OrderedAsyncResultCollector<>(patterns.size(), all -> report(filters, all, results));
@@ -108,17 +109,17 @@ public final class DeleteAclsHandler
           list -> {
             deleted.clear();
             List<IndexedFilter> matchingFilters =
-                filters.stream().filter(slot -> slot.filter.matches(pattern)).toList();
-            for (KafkaAclEntry rule : list) {
+                filters.stream().filter(indexed -> indexed.filter.matches(pattern)).toList();
+            for (KafkaAclEntry aclEntry : list) {
               matchingFilters.stream()
-                  .filter(slot -> slot.filter.matches(rule))
+                  .filter(indexed -> indexed.filter.matches(aclEntry))
                   .findFirst()
-                  .ifPresent(slot -> deleted.put(rule, slot.index));
+                  .ifPresent(indexed -> deleted.put(aclEntry, indexed.index));
             }
             list.removeAll(deleted.keySet());
             return list;
           },
-          error -> outcomes.set(resultIndex, matching(pattern, deleted, error)));
+          error -> outcomes.set(resultIndex, toDeletedAcls(pattern, deleted, error)));
     }
   }
 
@@ -132,19 +133,19 @@ public final class DeleteAclsHandler
         .forEach(
             entry ->
                 byFilter.computeIfAbsent(entry.index, absent -> new ArrayList<>()).add(entry.acl));
-    for (IndexedFilter slot : filters) {
+    for (IndexedFilter indexed : filters) {
       results.set(
-          slot.index,
+          indexed.index,
           new FilterResult(
-              ErrorCode.NONE.code(), null, byFilter.getOrDefault(slot.index, List.of())));
+              ErrorCode.NONE.code(), null, byFilter.getOrDefault(indexed.index, List.of())));
     }
   }
 
-  private static List<DeletedAcl> matching(
-      ResourcePattern pattern, Map<KafkaAclEntry, Integer> rules, ErrorCode error) {
+  private static List<DeletedAcl> toDeletedAcls(
+      ResourcePattern pattern, Map<KafkaAclEntry, Integer> filterIndexByEntry, ErrorCode error) {
     List<DeletedAcl> matching = new ArrayList<>();
-    rules.forEach(
-        (rule, index) ->
+    filterIndexByEntry.forEach(
+        (aclEntry, index) ->
             matching.add(
                 new DeletedAcl(
                     index,
@@ -154,14 +155,14 @@ public final class DeleteAclsHandler
                         pattern.type().code(),
                         pattern.name(),
                         pattern.patternCode(),
-                        rule.principal(),
-                        rule.host(),
-                        rule.operation().code(),
-                        rule.permissionCode()))));
+                        aclEntry.principal(),
+                        aclEntry.host(),
+                        aclEntry.operation().code(),
+                        aclEntry.permissionCode()))));
     return matching;
   }
 
-  private static FilterResult errorResult(ErrorCode error, String text) {
-    return new FilterResult(error.code(), text, List.of());
+  private static FilterResult errorResult(ErrorCode error, String message) {
+    return new FilterResult(error.code(), message, List.of());
   }
 }

@@ -67,12 +67,12 @@ public final class DescribeAclsHandler
                       : list.stream()
                           .filter(filter::matches)
                           .map(
-                              rule ->
+                              entry ->
                                   new AclDescription(
-                                      rule.principal(),
-                                      rule.host(),
-                                      rule.operation().code(),
-                                      rule.permissionCode()))
+                                      entry.principal(),
+                                      entry.host(),
+                                      entry.operation().code(),
+                                      entry.permissionCode()))
                           .toList();
               if (!found.isEmpty()) {
                 resources.add(
@@ -83,7 +83,7 @@ public final class DescribeAclsHandler
     return resources;
   }
 
-  private static DescribeAcls.Response errorResponse(ErrorCode error, String text) {
-    return new DescribeAcls.Response(0, error.code(), text, List.of());
+  private static DescribeAcls.Response errorResponse(ErrorCode error, String message) {
+    return new DescribeAcls.Response(0, error.code(), message, List.of());
   }
 }

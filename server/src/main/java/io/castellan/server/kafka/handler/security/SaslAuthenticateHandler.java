@@ -29,8 +29,8 @@ public final class SaslAuthenticateHandler
       RequestContext context,
       SaslAuthenticate.Request request,
       KafkaResponder<SaslAuthenticate.Response> responder) {
-    KafkaConnectionAuthenticator authentication = context.authenticator();
-    if (!authentication.expectsSaslAuthenticate()) {
+    KafkaConnectionAuthenticator authenticator = context.authenticator();
+    if (!authenticator.expectsSaslAuthenticate()) {
       responder.send(
           errorResponse(
               ErrorCode.ILLEGAL_SASL_STATE,
@@ -38,30 +38,31 @@ public final class SaslAuthenticateHandler
       return;
     }
     try {
-      byte @Nullable [] token = authentication.evaluateToken(request.authBytes().toByteArray());
+      byte @Nullable [] token = authenticator.evaluateToken(request.authBytes().toByteArray());
       responder.send(
           new SaslAuthenticate.Response(
               ErrorCode.NONE.code(),
               null,
               token == null ? Bytes.EMPTY : Bytes.wrap(token),
-              authentication.isComplete() ? authentication.sessionLifetimeMs() : 0));
+              authenticator.isComplete() ? authenticator.sessionLifetimeMs() : 0));
     } catch (SaslException e) {
       log.warn("SASL authentication failed: {} request=[{}]", e.getMessage(), context);
-      String text =
+      String message =
           "Authentication failed during authentication due to invalid credentials with SASL"
               + " mechanism "
-              + authentication.mechanism();
+              + authenticator.mechanism();
       context
           .eventLoop()
           .schedule(
               () ->
-                  responder.sendAndClose(errorResponse(ErrorCode.SASL_AUTHENTICATION_FAILED, text)),
-              authentication.failureDelayMs(),
+                  responder.sendAndClose(
+                      errorResponse(ErrorCode.SASL_AUTHENTICATION_FAILED, message)),
+              authenticator.failureDelayMs(),
               TimeUnit.MILLISECONDS);
     }
   }
 
-  private static SaslAuthenticate.Response errorResponse(ErrorCode error, String text) {
-    return new SaslAuthenticate.Response(error.code(), text, Bytes.EMPTY, 0);
+  private static SaslAuthenticate.Response errorResponse(ErrorCode error, String message) {
+    return new SaslAuthenticate.Response(error.code(), message, Bytes.EMPTY, 0);
   }
 }

@@ -26,24 +26,24 @@ public final class SaslHandshakeHandler
       RequestContext context,
       SaslHandshake.Request request,
       KafkaResponder<SaslHandshake.Response> responder) {
-    KafkaConnectionAuthenticator authentication = context.authenticator();
-    if (!authentication.canHandshake()) {
-      responder.send(response(ErrorCode.ILLEGAL_SASL_STATE, authentication));
-    } else if (authentication.selectMechanism(request.mechanism(), context.version() == 0)) {
-      responder.send(response(ErrorCode.NONE, authentication));
+    KafkaConnectionAuthenticator authenticator = context.authenticator();
+    if (!authenticator.canHandshake()) {
+      responder.send(response(ErrorCode.ILLEGAL_SASL_STATE, authenticator));
+    } else if (authenticator.selectMechanism(request.mechanism(), context.version() == 0)) {
+      responder.send(response(ErrorCode.NONE, authenticator));
     } else {
       log.warn(
           "Client requested the SASL mechanism {}, which is not enabled on this listener enabled={}"
               + " request=[{}]",
           request.mechanism(),
-          authentication.mechanisms(),
+          authenticator.mechanisms(),
           context);
-      responder.sendAndClose(response(ErrorCode.UNSUPPORTED_SASL_MECHANISM, authentication));
+      responder.sendAndClose(response(ErrorCode.UNSUPPORTED_SASL_MECHANISM, authenticator));
     }
   }
 
   private static SaslHandshake.Response response(
-      ErrorCode error, KafkaConnectionAuthenticator authentication) {
-    return new SaslHandshake.Response(error.code(), authentication.mechanisms());
+      ErrorCode error, KafkaConnectionAuthenticator authenticator) {
+    return new SaslHandshake.Response(error.code(), authenticator.mechanisms());
   }
 }

@@ -160,7 +160,7 @@ public final class AlterShareGroupOffsetsHandler
       }
       partitions.add(partition(partitionIndex, errors.get(i)));
     }
-    AlterShareGroupOffsets.Response.Topic done =
+    AlterShareGroupOffsets.Response.Topic topicResult =
         new AlterShareGroupOffsets.Response.Topic(topic.topicName(), topicId, partitions);
     groups.submit(
         groupId,
@@ -172,7 +172,7 @@ public final class AlterShareGroupOffsetsHandler
                 altered,
                 error ->
                     responder.accept(
-                        error == ErrorCode.NONE ? done : topicError(topic, topicId, error)),
+                        error == ErrorCode.NONE ? topicResult : topicError(topic, topicId, error)),
                 nowMs,
                 out),
         error -> responder.accept(topicError(topic, topicId, error)));

@@ -51,8 +51,8 @@ final class DelayedShareFetch {
   private final int maxBytes;
   private final BrokerTopicStats topicStats;
   private List<DelayedFetchTrigger.Watch> watches = new ArrayList<>();
-  private @Nullable ShareFetchWaiter wake;
-  private @Nullable DelayedFetchTrigger wait;
+  private @Nullable ShareFetchWaiter currentWaiter;
+  private @Nullable DelayedFetchTrigger trigger;
   private @Nullable ScheduledFuture<?> timer;
   private boolean closed;
 
@@ -76,16 +76,16 @@ final class DelayedShareFetch {
     this.request = request;
     this.sessionPartitions = sessionPartitions;
     this.responder = responder;
-    this.committedOnly = sharePartitionManager.settings(member.groupId()).readCommitted();
+    this.committedOnly = sharePartitionManager.config(member.groupId()).readCommitted();
     this.responseBuilder =
         new ShareFetchResponseBuilder(
             member.newLeaderHints(),
-            sharePartitionManager.settings(member.groupId()).lockDurationMs());
+            sharePartitionManager.config(member.groupId()).lockDurationMs());
     this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
-    long allowed =
+    long quotaBytes =
         context.quotas().maxBurst(QUOTA_KEY, context.principal().name(), context.clientId());
     this.maxBytes =
-        (int) Math.min(Math.max(request.maxBytes(), 0), Math.min(brokerMaxBytes, allowed));
+        (int) Math.min(Math.max(request.maxBytes(), 0), Math.min(brokerMaxBytes, quotaBytes));
     this.topicStats = topicStats;
   }
 
@@ -121,12 +121,12 @@ final class DelayedShareFetch {
 
   private void tryComplete() {
     watches = new ArrayList<>();
-    wake = new ShareFetchWaiter(() -> context.eventLoop().execute(this::onWoken));
+    currentWaiter = new ShareFetchWaiter(() -> context.eventLoop().execute(this::onWoken));
     int minBytes = Math.min(request.minBytes(), maxBytes);
     if (minBytes > 1 && mayWait()) {
-      checkMinBytes(0, minBytes, wake);
+      checkMinBytes(0, minBytes, currentWaiter);
     } else {
-      acquire(wake);
+      acquire(currentWaiter);
     }
   }
 
@@ -141,16 +141,16 @@ final class DelayedShareFetch {
    * Checks whether the minimum number of bytes is available before any record is locked for the
    * member.
    */
-  private void checkMinBytes(int index, int missingBytes, ShareFetchWaiter waker) {
+  private void checkMinBytes(int index, int missingBytes, ShareFetchWaiter waiter) {
     boolean belowMinBytes = missingBytes > 0 && mayWait();
     if (belowMinBytes && index == sessionPartitions.size()) {
-      delay(missingBytes, waker);
+      delay(missingBytes, waiter);
       return;
     }
     HostedPartitionHandle partition =
         belowMinBytes ? member.resolve(sessionPartitions.get(index)).partition() : null;
     if (partition == null) {
-      acquire(waker);
+      acquire(waiter);
       return;
     }
     watch(partition);
@@ -158,23 +158,23 @@ final class DelayedShareFetch {
         sessionPartitions.get(index),
         partition,
         missingBytes,
-        ready ->
+        readyBytes ->
             context
                 .eventLoop()
-                .execute(() -> checkMinBytes(index + 1, missingBytes - ready, waker)));
+                .execute(() -> checkMinBytes(index + 1, missingBytes - readyBytes, waiter)));
   }
 
-  private void acquire(ShareFetchWaiter waker) {
+  private void acquire(ShareFetchWaiter waiter) {
     watches.clear();
     // Rotate the first partition with the session epoch, for fairness among the partitions.
-    acquireFrom(0, Math.floorMod(request.shareSessionEpoch(), sessionPartitions.size()), waker);
+    acquireFrom(0, Math.floorMod(request.shareSessionEpoch(), sessionPartitions.size()), waiter);
   }
 
   /**
    * Acquires records from one partition after another, starting at an index, until a limit is
    * reached.
    */
-  private void acquireFrom(int visitedCount, int first, ShareFetchWaiter waker) {
+  private void acquireFrom(int visitedCount, int first, ShareFetchWaiter waiter) {
     for (int i = visitedCount; i < sessionPartitions.size(); i++) {
       long recordsLeft = request.maxRecords() - responseBuilder.records();
       long bytesLeft = maxBytes - responseBuilder.bytes();
@@ -200,14 +200,14 @@ final class DelayedShareFetch {
               Math.max(1, request.batchSize()),
               request.shareAcquireMode() == RECORD_LIMIT_MODE),
           (int) Math.max(0, bytesLeft),
-          waker,
-          reading ->
+          waiter,
+          result ->
               context
                   .eventLoop()
                   .execute(
                       () -> {
-                        responseBuilder.add(key, resolved.topic(), reading);
-                        acquireFrom(next, first, waker);
+                        responseBuilder.add(key, resolved.topic(), result);
+                        acquireFrom(next, first, waiter);
                       }));
       return;
     }
@@ -235,26 +235,26 @@ final class DelayedShareFetch {
       finish();
       return;
     }
-    ShareFetchWaiter waker = wake;
-    if (waker == null || waker.isDone()) {
+    ShareFetchWaiter waiter = currentWaiter;
+    if (waiter == null || waiter.isDone()) {
       tryComplete(); // The request was woken while the later partitions were being read.
     } else {
-      delay(1, waker);
+      delay(1, waiter);
     }
   }
 
-  private void delay(int missingBytes, ShareFetchWaiter waker) {
-    DelayedFetchTrigger next = new DelayedFetchTrigger(missingBytes, watches, waker::wake);
-    wait = next;
+  private void delay(int missingBytes, ShareFetchWaiter waiter) {
+    DelayedFetchTrigger newTrigger = new DelayedFetchTrigger(missingBytes, watches, waiter::wake);
+    trigger = newTrigger;
     timer =
         context
             .eventLoop()
-            .schedule(waker::wake, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-    next.start();
+            .schedule(waiter::wake, deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    newTrigger.start();
   }
 
   private void onWoken() {
-    if (wait != null) {
+    if (trigger != null) {
       // Without a trigger, a pass over the partitions is still running, and that pass checks for
       // the wake-up when it ends.
       stopWaiting();
@@ -267,13 +267,13 @@ final class DelayedShareFetch {
       timer.cancel(false);
       timer = null;
     }
-    if (wait != null) {
-      wait.cancel();
-      wait = null;
+    if (trigger != null) {
+      trigger.cancel();
+      trigger = null;
     }
-    if (wake != null) {
-      wake.cancel();
-      wake = null;
+    if (currentWaiter != null) {
+      currentWaiter.cancel();
+      currentWaiter = null;
     }
   }
 
@@ -292,7 +292,7 @@ final class DelayedShareFetch {
    * connection and may be gone.
    */
   private void endWait() {
-    if (wait != null) {
+    if (trigger != null) {
       finish();
     }
   }
@@ -303,7 +303,7 @@ final class DelayedShareFetch {
    */
   private void cancel() {
     closed = true;
-    if (wait != null) {
+    if (trigger != null) {
       stopWaiting();
       responder.sendNoResponse();
     }

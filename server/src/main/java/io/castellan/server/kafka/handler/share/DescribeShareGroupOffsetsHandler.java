@@ -67,16 +67,16 @@ public final class DescribeShareGroupOffsetsHandler
       RequestContext context,
       DescribeShareGroupOffsets.Request request,
       KafkaResponder<DescribeShareGroupOffsets.Response> responder) {
-    RequestEntryDeduplicator<DescribeShareGroupOffsets.Request.Group> duplicates =
+    RequestEntryDeduplicator<DescribeShareGroupOffsets.Request.Group> deduplicator =
         RequestEntryDeduplicator.of(
             request.groups(), group -> group.topics() == null ? group.groupId() : null);
-    List<DescribeShareGroupOffsets.Request.Group> requested = duplicates.distinct();
+    List<DescribeShareGroupOffsets.Request.Group> requested = deduplicator.distinct();
     OrderedAsyncResultCollector<DescribeShareGroupOffsets.Response.Group> outcomes =
         new OrderedAsyncResultCollector<>(
             requested.size(),
             all ->
                 responder.send(
-                    new DescribeShareGroupOffsets.Response(0, duplicates.expand(context, all))));
+                    new DescribeShareGroupOffsets.Response(0, deduplicator.expand(context, all))));
     for (int i = 0; i < requested.size(); i++) {
       int resultIndex = i;
       DescribeShareGroupOffsets.Request.Group group = requested.get(i);

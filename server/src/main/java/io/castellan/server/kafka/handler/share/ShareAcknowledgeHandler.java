@@ -36,17 +36,17 @@ public final class ShareAcknowledgeHandler
   /**
    * Creates the handler.
    *
-   * @param table the partitions that this broker hosts
+   * @param registry the partitions that this broker hosts
    * @param cluster looks up the other partitions
    * @param sharePartitionManager manages the share partitions
    * @param sessions the broker's share sessions
    */
   public ShareAcknowledgeHandler(
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       ClusterMetadataLookup cluster,
       SharePartitionManager sharePartitionManager,
       ShareSessionCache sessions) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
     this.sharePartitionManager = sharePartitionManager;
     this.sessions = sessions;
   }
@@ -134,7 +134,7 @@ public final class ShareAcknowledgeHandler
         0,
         ErrorCode.NONE.code(),
         null,
-        sharePartitionManager.settings(member.groupId()).lockDurationMs(),
+        sharePartitionManager.config(member.groupId()).lockDurationMs(),
         topics.entrySet().stream()
             .map(
                 topic ->

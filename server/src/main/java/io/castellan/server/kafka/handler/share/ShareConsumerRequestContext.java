@@ -90,12 +90,12 @@ final class ShareConsumerRequestContext {
     Runnable[] self = new Runnable[1];
     Runnable onDisconnect = () -> release(sessions.close(groupId, memberId, self[0]));
     self[0] = onDisconnect;
-    ShareSessionCache.SessionResult scope =
+    ShareSessionCache.SessionResult result =
         sessions.open(groupId, memberId, requested, onDisconnect);
-    if (scope.error() == ErrorCode.NONE) {
+    if (result.error() == ErrorCode.NONE) {
       context.closeHooks().add(onDisconnect);
     }
-    return scope;
+    return result;
   }
 
   /** Closes the share session and releases the member's acquired records. */

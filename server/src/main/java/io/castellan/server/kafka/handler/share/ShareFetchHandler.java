@@ -40,7 +40,7 @@ public final class ShareFetchHandler
   /**
    * Creates the handler.
    *
-   * @param table the partitions that this broker hosts
+   * @param registry the partitions that this broker hosts
    * @param cluster looks up the other partitions
    * @param sharePartitionManager manages the share partitions
    * @param sessions the broker's share sessions
@@ -49,13 +49,13 @@ public final class ShareFetchHandler
    * @param topicStats records fetch metrics
    */
   public ShareFetchHandler(
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       ClusterMetadataLookup cluster,
       SharePartitionManager sharePartitionManager,
       ShareSessionCache sessions,
       int maxBytes,
       BrokerTopicStats topicStats) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
     this.sharePartitionManager = sharePartitionManager;
     this.sessions = sessions;
     this.maxBytes = maxBytes;
@@ -81,16 +81,22 @@ public final class ShareFetchHandler
         new ShareConsumerRequestContext(
             partitions, sharePartitionManager, sessions, context, groupId, memberId);
     Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements = new LinkedHashMap<>();
-    ShareSessionCache.SessionResult scope = open(member, request, acknowledgements);
-    if (scope.error() != ErrorCode.NONE) {
-      responder.send(errorResponse(scope.error()));
+    ShareSessionCache.SessionResult sessionResult =
+        openOrUpdateSession(member, request, acknowledgements);
+    if (sessionResult.error() != ErrorCode.NONE) {
+      responder.send(errorResponse(sessionResult.error()));
       return;
     }
     // Release the request frame now: the decoded request does not refer to it, and the fetch may be
     // delayed.
     context.releaseFrame();
     new DelayedShareFetch(
-            member, withoutEntries(request), scope.partitions(), responder, maxBytes, topicStats)
+            member,
+            withoutEntries(request),
+            sessionResult.partitions(),
+            responder,
+            maxBytes,
+            topicStats)
         .start(acknowledgements);
   }
 
@@ -125,7 +131,7 @@ public final class ShareFetchHandler
         || request.maxRecords() != 0;
   }
 
-  private ShareSessionCache.SessionResult open(
+  private ShareSessionCache.SessionResult openOrUpdateSession(
       ShareConsumerRequestContext member,
       ShareFetch.Request request,
       Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements) {

@@ -26,7 +26,7 @@ final class ShareFetchResponseBuilder {
   private static final ShareFetch.Response.LeaderIdAndEpoch NO_LEADER =
       new ShareFetch.Response.LeaderIdAndEpoch(0, 0);
 
-  private record PartitionResult(@Nullable String topic, SharePartitionFetchResult reading) {}
+  private record PartitionResult(@Nullable String topic, SharePartitionFetchResult fetchResult) {}
 
   private final PartitionLeaderHints hints;
   private final int lockMs;
@@ -58,11 +58,11 @@ final class ShareFetchResponseBuilder {
   }
 
   /** Adds a partition's result, unless it has neither records nor an error. */
-  void add(SharePartitionKey key, @Nullable String topic, SharePartitionFetchResult reading) {
-    LogSegmentSlice slice = reading.slice();
-    if (slice != null || reading.error() != ErrorCode.NONE) {
-      results.put(key, new PartitionResult(topic, reading));
-      records += reading.count();
+  void add(SharePartitionKey key, @Nullable String topic, SharePartitionFetchResult fetchResult) {
+    LogSegmentSlice slice = fetchResult.slice();
+    if (slice != null || fetchResult.error() != ErrorCode.NONE) {
+      results.put(key, new PartitionResult(topic, fetchResult));
+      records += fetchResult.count();
       bytes += slice == null ? 0 : slice.sizeInBytes();
     }
   }
@@ -113,15 +113,15 @@ final class ShareFetchResponseBuilder {
 
   private ShareFetch.Response.PartitionData toPartitionData(
       SharePartitionKey key, PartitionResult entry) {
-    SharePartitionFetchResult reading = entry.reading;
-    LogSegmentSlice slice = reading.slice();
+    SharePartitionFetchResult fetchResult = entry.fetchResult;
+    LogSegmentSlice slice = fetchResult.slice();
     ClusterMetadataLookup.Leader leader =
-        reading.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && entry.topic != null
+        fetchResult.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && entry.topic != null
             ? hints.leader(entry.topic, key.partition())
             : null;
     return new ShareFetch.Response.PartitionData(
         key.partition(),
-        reading.error().code(),
+        fetchResult.error().code(),
         null,
         acknowledgeResults.getOrDefault(key, ErrorCode.NONE).code(),
         null,
@@ -129,7 +129,7 @@ final class ShareFetchResponseBuilder {
             ? NO_LEADER
             : new ShareFetch.Response.LeaderIdAndEpoch(leader.id(), leader.leaderEpoch()),
         slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new LogSliceFetchPayload(slice),
-        reading.acquired().stream()
+        fetchResult.acquired().stream()
             .map(
                 records ->
                     new ShareFetch.Response.AcquiredRecords(

@@ -41,14 +41,14 @@ public final class ShareGroupDescribeHandler
       RequestContext context,
       ShareGroupDescribe.Request request,
       KafkaResponder<ShareGroupDescribe.Response> responder) {
-    RequestEntryDeduplicator<String> duplicates = RequestEntryDeduplicator.of(request.groupIds());
-    List<String> ids = duplicates.distinct();
+    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groupIds());
+    List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<ShareGroupDescribe.Response.DescribedGroup> outcomes =
         new OrderedAsyncResultCollector<>(
             ids.size(),
             all ->
                 responder.send(
-                    new ShareGroupDescribe.Response(0, duplicates.expand(context, all))));
+                    new ShareGroupDescribe.Response(0, deduplicator.expand(context, all))));
     for (int i = 0; i < ids.size(); i++) {
       int resultIndex = i;
       String groupId = ids.get(i);

@@ -87,24 +87,24 @@ public final class AddPartitionsToTxnHandler
   private void handleTransaction(
       RequestContext context, Transaction transaction, Consumer<List<TopicResult>> responder) {
     int version = context.version();
-    Function<ErrorCode, List<TopicResult>> all =
+    Function<ErrorCode, List<TopicResult>> errorForAll =
         error ->
             results(
                 transaction,
                 partition -> LegacyTransactionErrorMapper.code(error, version, FENCED_SINCE));
     if (transaction.transactionalId().isEmpty()) {
-      responder.accept(all.apply(ErrorCode.INVALID_REQUEST));
+      responder.accept(errorForAll.apply(ErrorCode.INVALID_REQUEST));
       return;
     }
     // From version 4 on, only brokers send this request.
     if (version >= BATCHED_SINCE && !context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
-      responder.accept(all.apply(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+      responder.accept(errorForAll.apply(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
     if (version < BATCHED_SINCE
         && !context.authorizeTransactionalId(
             KafkaAclOperation.WRITE, transaction.transactionalId())) {
-      responder.accept(all.apply(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
+      responder.accept(errorForAll.apply(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
       return;
     }
     TransactionalProducerIdentity producer =
@@ -115,7 +115,7 @@ public final class AddPartitionsToTxnHandler
           transaction.transactionalId(),
           (shard, nowMs, out) ->
               out.respond(responder, verify(shard, producer, transaction, version)),
-          error -> responder.accept(all.apply(error)));
+          error -> responder.accept(errorForAll.apply(error)));
       return;
     }
     ClusterImage image = cluster.get();
@@ -141,10 +141,10 @@ public final class AddPartitionsToTxnHandler
                 producer,
                 partitions,
                 version >= BATCHED_SINCE,
-                error -> responder.accept(all.apply(error)),
+                error -> responder.accept(errorForAll.apply(error)),
                 nowMs,
                 out),
-        error -> responder.accept(all.apply(error)));
+        error -> responder.accept(errorForAll.apply(error)));
   }
 
   private static List<TopicResult> verify(

@@ -29,8 +29,8 @@ public final class DescribeProducersHandler
     implements KafkaApiHandler<DescribeProducers.Request, DescribeProducers.Response> {
   private final RequestedPartitionResolver partitions;
 
-  public DescribeProducersHandler(HostedPartitionRegistry table, ClusterMetadataLookup cluster) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+  public DescribeProducersHandler(HostedPartitionRegistry registry, ClusterMetadataLookup cluster) {
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
   }
 
   @Override
@@ -46,14 +46,14 @@ public final class DescribeProducersHandler
                 topic
                     .partitionIndexes()
                     .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
-    RequestEntryDeduplicator<TopicPartition> duplicates = RequestEntryDeduplicator.of(all);
+    RequestEntryDeduplicator<TopicPartition> deduplicator = RequestEntryDeduplicator.of(all);
     OrderedAsyncResultCollector<PartitionResponse> outcomes =
         new OrderedAsyncResultCollector<>(
-            duplicates.distinct().size(),
-            found -> responder.send(response(request, duplicates.expand(context, found))));
+            deduplicator.distinct().size(),
+            found -> responder.send(response(request, deduplicator.expand(context, found))));
     Map<String, Boolean> allowed = new HashMap<>();
     int resultIndex = 0;
-    for (TopicPartition topicPartition : duplicates.distinct()) {
+    for (TopicPartition topicPartition : deduplicator.distinct()) {
       if (allowed.computeIfAbsent(
           topicPartition.topic(), topic -> context.authorizeTopic(KafkaAclOperation.READ, topic))) {
         describe(topicPartition.topic(), topicPartition.partition(), outcomes, resultIndex++);

@@ -38,15 +38,15 @@ public final class DescribeTransactionsHandler
       RequestContext context,
       DescribeTransactions.Request request,
       KafkaResponder<DescribeTransactions.Response> responder) {
-    RequestEntryDeduplicator<String> duplicates =
+    RequestEntryDeduplicator<String> deduplicator =
         RequestEntryDeduplicator.of(request.transactionalIds());
-    List<String> ids = duplicates.distinct();
+    List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<TransactionState> outcomes =
         new OrderedAsyncResultCollector<>(
             ids.size(),
             states ->
                 responder.send(
-                    new DescribeTransactions.Response(0, duplicates.expand(context, states))));
+                    new DescribeTransactions.Response(0, deduplicator.expand(context, states))));
     for (int i = 0; i < ids.size(); i++) {
       int resultIndex = i;
       String id = ids.get(i);

@@ -63,18 +63,18 @@ public final class EndTxnHandler implements KafkaApiHandler<EndTxn.Request, EndT
         (shard, newProducerId, onResult, nowMs, out) ->
             shard.endTransaction(
                 endRequest.withSpareProducerId(newProducerId), onResult, nowMs, out),
-        granted -> send(responder, context, granted));
+        result -> send(responder, context, result));
   }
 
   private static void send(
       KafkaResponder<EndTxn.Response> responder,
       RequestContext context,
-      ProducerIdAndEpochResult granted) {
+      ProducerIdAndEpochResult result) {
     responder.send(
         new EndTxn.Response(
             0,
-            LegacyTransactionErrorMapper.code(granted.error(), context.version(), FENCED_SINCE),
-            granted.producerId(),
-            granted.epoch()));
+            LegacyTransactionErrorMapper.code(result.error(), context.version(), FENCED_SINCE),
+            result.producerId(),
+            result.epoch()));
   }
 }

@@ -54,8 +54,8 @@ final class TxnCoordinatorRequestSubmitter {
       long newProducerId,
       Consumer<ProducerIdAndEpochResult> callback) {
     Consumer<ProducerIdAndEpochResult> onResult =
-        granted -> {
-          if (granted.needsProducerId()) {
+        result -> {
+          if (result.needsProducerId()) {
             ids.next(
                 id -> {
                   if (id == null) {
@@ -66,7 +66,7 @@ final class TxnCoordinatorRequestSubmitter {
                   }
                 });
           } else {
-            callback.accept(granted);
+            callback.accept(result);
           }
         };
     transactions.submit(

@@ -51,13 +51,13 @@ public final class TxnOffsetCommitHandler
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
   private final Supplier<ClusterImage> cluster;
   private final Clock clock;
-  private final TxnPartitionVerifier membership;
+  private final TxnPartitionVerifier partitionVerifier;
   private final BooleanSupplier verificationEnabled;
 
   /**
    * Creates the handler.
    *
-   * @param membership adds partitions to transactions, or verifies that they were added
+   * @param partitionVerifier adds partitions to transactions, or verifies that they were added
    * @param verificationEnabled the value of {@code transaction.partition.verification.enable}:
    *     whether to verify partitions that the client has added itself
    */
@@ -65,9 +65,9 @@ public final class TxnOffsetCommitHandler
       CoordinatorRouter<GroupCoordinatorShard> groups,
       Supplier<ClusterImage> cluster,
       Clock clock,
-      TxnPartitionVerifier membership,
+      TxnPartitionVerifier partitionVerifier,
       BooleanSupplier verificationEnabled) {
-    this.membership = membership;
+    this.partitionVerifier = partitionVerifier;
     this.verificationEnabled = verificationEnabled;
     this.groups = groups;
     this.cluster = cluster;
@@ -168,9 +168,9 @@ public final class TxnOffsetCommitHandler
         new TransactionalProducerIdentity(
             request.transactionalId(), request.producerId(), request.producerEpoch());
     if (version >= ADDED_SINCE) {
-      membership.add(producer, partition, callback);
+      partitionVerifier.add(producer, partition, callback);
     } else if (verificationEnabled.getAsBoolean()) {
-      membership.verify(producer, partition, callback);
+      partitionVerifier.verify(producer, partition, callback);
     } else {
       callback.accept(ErrorCode.NONE);
     }

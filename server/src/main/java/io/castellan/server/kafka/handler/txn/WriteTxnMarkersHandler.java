@@ -36,8 +36,8 @@ public final class WriteTxnMarkersHandler
   private final TxnMarkerAppender appender;
 
   public WriteTxnMarkersHandler(
-      HostedPartitionRegistry table, ClusterMetadataLookup cluster, TxnMarkerAppender appender) {
-    this.partitions = new RequestedPartitionResolver(table, cluster);
+      HostedPartitionRegistry registry, ClusterMetadataLookup cluster, TxnMarkerAppender appender) {
+    this.partitions = new RequestedPartitionResolver(registry, cluster);
     this.appender = appender;
   }
 

@@ -29,28 +29,30 @@ public record CleanableRange(
   /** Computes the cleanable range of a log view. Thread-safe. */
   public static CleanableRange of(LogView view, TopicConfig config, long nowMs) {
     LogSegment[] segments = view.segments();
-    long dirty = findFirstDirtyOffset(view);
+    long firstDirtyOffset = findFirstDirtyOffset(view);
     long limit = Math.min(view.lastStableOffset(), segments[segments.length - 1].baseOffset());
     if (config.minCompactionLagMs() > 0) {
       limit =
-          Math.min(limit, firstOffsetNewerThan(view, dirty, nowMs - config.minCompactionLagMs()));
+          Math.min(
+              limit,
+              firstOffsetNewerThan(view, firstDirtyOffset, nowMs - config.minCompactionLagMs()));
     }
     // A segment is cleaned entirely or not at all.
-    int uncleanable = view.floorIndex(Math.max(dirty, limit));
-    long firstUncleanable = segments[uncleanable].baseOffset();
-    long clean = 0;
+    int uncleanableIndex = view.floorIndex(Math.max(firstDirtyOffset, limit));
+    long firstUncleanable = segments[uncleanableIndex].baseOffset();
+    long cleanBytes = 0;
     long dirtyBytes = 0;
-    int firstDirtySegment = view.floorIndex(Math.min(dirty, firstUncleanable));
+    int firstDirtySegment = view.floorIndex(Math.min(firstDirtyOffset, firstUncleanable));
     for (int i = 0; i < segments.length; i++) {
-      clean += segments[i].baseOffset() < dirty ? segments[i].sizeInBytes() : 0;
-      dirtyBytes += i >= firstDirtySegment && i < uncleanable ? segments[i].sizeInBytes() : 0;
+      cleanBytes += segments[i].baseOffset() < firstDirtyOffset ? segments[i].sizeInBytes() : 0;
+      dirtyBytes += i >= firstDirtySegment && i < uncleanableIndex ? segments[i].sizeInBytes() : 0;
     }
     return new CleanableRange(
-        dirty,
+        firstDirtyOffset,
         firstUncleanable,
-        clean,
+        cleanBytes,
         dirtyBytes,
-        computeOverdueMs(view, dirty, config, nowMs),
+        computeOverdueMs(view, firstDirtyOffset, config, nowMs),
         view.truncationCount());
   }
 
@@ -68,9 +70,9 @@ public record CleanableRange(
    * Returns the base offset of the first closed dirty segment that has a record newer than the
    * threshold.
    */
-  private static long firstOffsetNewerThan(LogView view, long dirty, long thresholdMs) {
+  private static long firstOffsetNewerThan(LogView view, long firstDirtyOffset, long thresholdMs) {
     LogSegment[] segments = view.segments();
-    for (int i = view.floorIndex(dirty); i < segments.length - 1; i++) {
+    for (int i = view.floorIndex(firstDirtyOffset); i < segments.length - 1; i++) {
       if (segments[i].largestTimestampMs() > thresholdMs) {
         return segments[i].baseOffset();
       }
@@ -78,14 +80,15 @@ public record CleanableRange(
     return Long.MAX_VALUE;
   }
 
-  private static long computeOverdueMs(LogView view, long dirty, TopicConfig config, long nowMs) {
+  private static long computeOverdueMs(
+      LogView view, long firstDirtyOffset, TopicConfig config, long nowMs) {
     if (config.maxCompactionLagMs() > nowMs) {
       return 0;
     }
     long cutoffMs = nowMs - config.maxCompactionLagMs();
     long oldest = Long.MAX_VALUE;
     LogSegment[] segments = view.segments();
-    for (int i = view.floorIndex(dirty); i < segments.length - 1; i++) {
+    for (int i = view.floorIndex(firstDirtyOffset); i < segments.length - 1; i++) {
       long first = firstTimestamp(segments[i]);
       oldest = first > 0 ? Math.min(oldest, first) : oldest;
     }

@@ -26,7 +26,8 @@ final class CompactionSegmentGrouper {
     long timeIndexBytes = 0;
     for (int i = 0; i < segments.size(); i++) {
       LogSegment segment = segments.get(i);
-      long last = (i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : limitOffset) - 1;
+      long lastOffset =
+          (i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : limitOffset) - 1;
       bytes += segment.sizeInBytes();
       offsetIndexBytes += segment.offsetIndexBytes();
       timeIndexBytes += segment.timeIndexBytes();
@@ -38,7 +39,7 @@ final class CompactionSegmentGrouper {
               && timeIndexBytes <= config.segmentIndexBytes()
               && (segment.sizeInBytes() == 0
                   || group.isEmpty()
-                  || last - group.get(0).baseOffset() <= Integer.MAX_VALUE);
+                  || lastOffset - group.get(0).baseOffset() <= Integer.MAX_VALUE);
       if (!fits && !group.isEmpty()) {
         groups.add(List.copyOf(group));
         group.clear();

@@ -42,7 +42,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   private final Path directory;
   private final LogView view;
   private final TopicConfig config;
-  private final LogCleanerThreadResources workspace;
+  private final LogCleanerThreadResources resources;
   private final long nowMs;
   private final List<AbortedTxn> retainedAborted = new ArrayList<>();
   private final CleanedTransactionMetadata transactions =
@@ -53,13 +53,13 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   private long legacyDeleteHorizonMs;
 
   private LogCompaction(
-      PartitionLog log, TopicConfig config, LogCleanerThreadResources workspace, long nowMs) {
+      PartitionLog log, TopicConfig config, LogCleanerThreadResources resources, long nowMs) {
     this.log = log;
     this.topicPartition = log.topicPartition();
     this.directory = log.directory();
     this.view = log.view();
     this.config = config;
-    this.workspace = workspace;
+    this.resources = resources;
     this.nowMs = nowMs;
   }
 
@@ -76,9 +76,9 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
       PartitionLog log,
       TopicConfig config,
       CleanableRange range,
-      LogCleanerThreadResources workspace,
+      LogCleanerThreadResources resources,
       long nowMs) {
-    LogCompaction compaction = new LogCompaction(log, config, workspace, nowMs);
+    LogCompaction compaction = new LogCompaction(log, config, resources, nowMs);
     boolean started = false;
     try {
       compaction.buildOffsetMap(range);
@@ -98,19 +98,21 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     long until = range.firstUncleanableOffset();
     List<LogSegment> cleanable =
         Arrays.stream(view.segments()).filter(segment -> segment.baseOffset() < until).toList();
-    OffsetMap map = workspace.offsetMap();
+    OffsetMap map = resources.offsetMap();
     map.clear();
     CleanedTransactionMetadata scanTransactions = new CleanedTransactionMetadata(txn -> {});
-    long dirty = range.firstDirtyOffset();
-    int first = view.floorIndex(dirty);
-    scanTransactions.addAbortedTransactions(view.abortedTxns(first, dirty, until));
+    long firstDirtyOffset = range.firstDirtyOffset();
+    int first = view.floorIndex(firstDirtyOffset);
+    scanTransactions.addAbortedTransactions(view.abortedTxns(first, firstDirtyOffset, until));
     boolean mapHasSpace = true;
     for (int i = first; i < cleanable.size() && mapHasSpace; i++) {
-      long next = i + 1 < cleanable.size() ? cleanable.get(i + 1).baseOffset() : until;
-      mapHasSpace = addSegmentToOffsetMap(cleanable.get(i), dirty, next, scanTransactions);
+      long nextBaseOffset = i + 1 < cleanable.size() ? cleanable.get(i + 1).baseOffset() : until;
+      mapHasSpace =
+          addSegmentToOffsetMap(
+              cleanable.get(i), firstDirtyOffset, nextBaseOffset, scanTransactions);
     }
     endOffset = map.latestOffset() + 1;
-    legacyDeleteHorizonMs = computeLegacyDeleteHorizonMs(cleanable, dirty);
+    legacyDeleteHorizonMs = computeLegacyDeleteHorizonMs(cleanable, firstDirtyOffset);
     groups =
         CompactionSegmentGrouper.groupBySize(
             cleanable.stream().filter(segment -> segment.baseOffset() < endOffset).toList(),
@@ -122,10 +124,10 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
    * Returns the delete horizon for magic 0 and 1: tombstones are removed from segments last
    * modified at or before it.
    */
-  private long computeLegacyDeleteHorizonMs(List<LogSegment> cleanable, long dirty) {
+  private long computeLegacyDeleteHorizonMs(List<LogSegment> cleanable, long firstDirtyOffset) {
     long horizon = 0;
     for (LogSegment segment : cleanable) {
-      if (segment.baseOffset() < dirty) {
+      if (segment.baseOffset() < firstDirtyOffset) {
         horizon = segment.lastModifiedMs() - config.deleteRetentionMs();
       }
     }
@@ -141,16 +143,16 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   /** Adds a segment's keys to the offset map. Returns false if the map fills up. */
   private boolean addSegmentToOffsetMap(
       LogSegment segment, long from, long nextBase, CleanedTransactionMetadata scanTransactions) {
-    OffsetMap map = workspace.offsetMap();
-    CompactionOffsetMapBuilder keys = new CompactionOffsetMapBuilder(Expansion.MAX_BYTES);
-    SegmentBatchScanner scanner = workspace.scanner();
+    OffsetMap map = resources.offsetMap();
+    CompactionOffsetMapBuilder mapBuilder = new CompactionOffsetMapBuilder(Expansion.MAX_BYTES);
+    SegmentBatchScanner scanner = resources.scanner();
     retainOrAbort(segment);
     try {
       scanner.reset(segment, segment.positionOf(from));
       while (scanner.next()) {
-        workspace.checkStopping();
+        resources.checkStopping();
         Records entry = scanner.records();
-        if (!isControlOrAborted(entry, scanTransactions) && !keys.addKeys(entry, from, map)) {
+        if (!isControlOrAborted(entry, scanTransactions) && !mapBuilder.addKeys(entry, from, map)) {
           return false;
         }
         if (entry.lastOffset() >= from) {
@@ -204,9 +206,9 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     boolean done = false;
     try {
       retainedAborted.clear();
-      RecordBatchCompactor cleaner =
+      RecordBatchCompactor compactor =
           new RecordBatchCompactor(
-              workspace.offsetMap(),
+              resources.offsetMap(),
               transactions,
               producers,
               nowMs,
@@ -216,7 +218,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
         transactions.addAbortedTransactions(
             view.abortedTxns(
                 view.floorIndex(source.baseOffset()), source.baseOffset(), nextBaseOffset(source)));
-        cleanInto(source, cleaner, cleaned);
+        cleanInto(source, compactor, cleaned);
       }
       retainedAborted.forEach(cleaned.txnIndex()::append);
       cleaned.seal();
@@ -252,25 +254,25 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     return all[view.floorIndex(source.baseOffset()) + 1].baseOffset();
   }
 
-  private void cleanInto(LogSegment source, RecordBatchCompactor cleaner, LogSegment target) {
-    SegmentBatchScanner scanner = workspace.scanner();
-    ByteBuf out = workspace.writeBuffer();
-    LegacyMessageCompactor messages =
+  private void cleanInto(LogSegment source, RecordBatchCompactor compactor, LogSegment target) {
+    SegmentBatchScanner scanner = resources.scanner();
+    ByteBuf out = resources.writeBuffer();
+    LegacyMessageCompactor legacyCompactor =
         new LegacyMessageCompactor(
-            workspace.offsetMap(),
+            resources.offsetMap(),
             source.lastModifiedMs() > legacyDeleteHorizonMs,
             Expansion.MAX_BYTES);
     retainOrAbort(source);
     try {
       scanner.reset(source, 0);
       while (scanner.next()) {
-        workspace.checkStopping();
+        resources.checkStopping();
         if (scanner.records().magic() < RecordBatch.MAGIC) {
-          messages.clean(scanner.records(), out);
+          legacyCompactor.clean(scanner.records(), out);
         } else {
-          cleaner.clean(scanner.records().batch(), out);
+          compactor.clean(scanner.records().batch(), out);
         }
-        if (workspace.isFull(out)) {
+        if (resources.isFull(out)) {
           write(out, target);
         }
       }
@@ -289,7 +291,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     if (bytes > 0) {
       target.appendCleaned(out, config.indexIntervalBytes());
       out.clear();
-      workspace.maybeThrottle(bytes);
+      resources.maybeThrottle(bytes);
     }
   }
 
@@ -317,6 +319,6 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   /** Releases the offset map and I/O buffers that this pass used. */
   @Override
   public void close() {
-    workspace.clear();
+    resources.clear();
   }
 }

@@ -66,9 +66,10 @@ final class RecordBatchCompactor {
    * @throws InvalidRecordException if the batch is corrupt, in which case it must not be dropped
    */
   int clean(RecordBatch batch, ByteBuf out) throws InvalidRecordException {
-    boolean finished =
+    boolean abortedOrObsoleteMarker =
         batch.isControl() ? transactions.onControlBatch(batch) : transactions.onDataBatch(batch);
-    boolean discard = finished && (!batch.isControl() || isDeleteHorizonReached(batch));
+    boolean discard =
+        abortedOrObsoleteMarker && (!batch.isControl() || isDeleteHorizonReached(batch));
     int count = discard ? 0 : selectRetained(batch);
     if (count == 0) {
       if (isLastOfProducer(batch)) {
@@ -77,7 +78,8 @@ final class RecordBatchCompactor {
       return 0;
     }
     boolean setDeleteHorizon =
-        !batch.hasDeleteHorizon() && (hasTombstones || (finished && batch.isControl()));
+        !batch.hasDeleteHorizon()
+            && (hasTombstones || (abortedOrObsoleteMarker && batch.isControl()));
     if (count == recordsRead && !setDeleteHorizon) {
       out.writeBytes(batch.buffer(), batch.index(), batch.sizeInBytes());
     } else {

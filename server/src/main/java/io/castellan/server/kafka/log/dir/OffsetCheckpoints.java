@@ -260,11 +260,11 @@ public final class OffsetCheckpoints {
       SegmentFiles.delete(path.resolve(checkpoint));
     }
     // A clean shutdown writes an entry for every log to these two checkpoints.
-    boolean complete =
+    boolean listsEveryLog =
         checkpoint.equals(RECOVERY_POINT_CHECKPOINT)
             || checkpoint.equals(HIGH_WATERMARK_CHECKPOINT);
     boolean lost =
-        complete
+        listsEveryLog
             ? all.isEmpty()
             : checkpoint.equals(LOG_START_OFFSET_CHECKPOINT) && !names.contains(checkpoint);
     if (lost

@@ -254,19 +254,19 @@ public final class ProducerStateManager {
     producer.updateEpoch(batch.producerEpoch());
     producer.coordinatorEpoch = marker.coordinatorEpoch();
     producer.lastTimestamp = batch.maxTimestamp();
-    long first = producer.txnFirstOffset;
-    if (first == ProducerStateEntry.NO_OFFSET) {
+    long txnFirstOffset = producer.txnFirstOffset;
+    if (txnFirstOffset == ProducerStateEntry.NO_OFFSET) {
       return null;
     }
     long markerOffset = batch.baseOffset();
     producer.txnFirstOffset = ProducerStateEntry.NO_OFFSET;
-    openTxns.remove(first);
+    openTxns.remove(txnFirstOffset);
     // The last stable offset once this marker is replicated: the start of the next open
     // transaction, or the offset after the marker.
     long lastStableOffset = openTxns.isEmpty() ? markerOffset + 1 : openTxns.firstKey();
-    unreplicatedTxns.put(first, new UnreplicatedTxn(first, markerOffset));
+    unreplicatedTxns.put(txnFirstOffset, new UnreplicatedTxn(txnFirstOffset, markerOffset));
     return marker.type() == ControlRecord.Type.ABORT
-        ? new AbortedTxn(producer.producerId, first, markerOffset, lastStableOffset)
+        ? new AbortedTxn(producer.producerId, txnFirstOffset, markerOffset, lastStableOffset)
         : null;
   }
 

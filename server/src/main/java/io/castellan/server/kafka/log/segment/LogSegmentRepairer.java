@@ -129,21 +129,21 @@ public final class LogSegmentRepairer {
 
   private static LogSegment install(
       LogSegment old, Path logFile, int bytes, int indexIntervalBytes) {
-    LogSegment next = old.replacement(logFile, bytes, SUFFIX);
-    List<Path> temporary = next.indexes().files();
+    LogSegment replacement = old.replacement(logFile, bytes, SUFFIX);
+    List<Path> temporary = replacement.indexes().files();
     boolean installed = false;
     try {
       temporary.forEach(SegmentFiles::delete);
-      index(next, indexIntervalBytes);
-      old.txnIndex().all().forEach(next.txnIndex()::append);
-      next.seal();
-      next.fsyncWithIndexes();
-      next.renameToFinalNames();
+      index(replacement, indexIntervalBytes);
+      old.txnIndex().all().forEach(replacement.txnIndex()::append);
+      replacement.seal();
+      replacement.fsyncWithIndexes();
+      replacement.renameToFinalNames();
       installed = true;
-      return next;
+      return replacement;
     } finally {
       if (!installed) {
-        next.release();
+        replacement.release();
         temporary.forEach(SegmentFiles::delete);
       }
     }

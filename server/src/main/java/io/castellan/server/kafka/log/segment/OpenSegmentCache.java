@@ -118,9 +118,9 @@ public final class OpenSegmentCache {
     }
   }
 
-  private void count(int segments) {
-    count.addAndGet(segments);
-    budget.addLogFiles(segments * FILES_PER_SEGMENT);
+  private void count(int delta) {
+    count.addAndGet(delta);
+    budget.addLogFiles(delta * FILES_PER_SEGMENT);
   }
 
   private boolean isOverLimit() {

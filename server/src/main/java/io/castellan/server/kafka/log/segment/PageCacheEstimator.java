@@ -209,8 +209,8 @@ public final class PageCacheEstimator {
    */
   private boolean isLookaheadCached(long end, long lookaheadPosition, Probe probe)
       throws IOException {
-    long missing = lastMissPosition;
-    if (missing >= end && missing <= lookaheadPosition) {
+    long missPosition = lastMissPosition;
+    if (missPosition >= end && missPosition <= lookaheadPosition) {
       return false;
     }
     if (probe.wasCached(lookaheadPosition, 1)) {

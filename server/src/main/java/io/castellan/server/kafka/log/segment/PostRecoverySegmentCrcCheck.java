@@ -13,7 +13,7 @@ import io.castellan.server.storage.StorageException;
  * corrupt batch is therefore never served, and startup does not wait for the check.
  */
 public final class PostRecoverySegmentCrcCheck {
-  private static final int STEP_BYTES = 16 << 20;
+  private static final int CHUNK_BYTES = 16 << 20;
 
   private final LogSegment segment;
   private final long fromOffset;
@@ -72,7 +72,7 @@ public final class PostRecoverySegmentCrcCheck {
     int end = endPosition;
     try {
       int start = verifiedPosition;
-      int targetPosition = (int) Math.min(end, (long) start + STEP_BYTES);
+      int targetPosition = (int) Math.min(end, (long) start + CHUNK_BYTES);
       verifiedPosition =
           endOfValidBatches(
               SegmentBatchHeaderCursor.threadLocalForRecovery(), start, targetPosition);

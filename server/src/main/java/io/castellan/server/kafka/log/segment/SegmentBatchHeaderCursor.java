@@ -181,17 +181,18 @@ public final class SegmentBatchHeaderCursor {
     boolean isLegacy = magic() < RecordBatch.MAGIC;
     Checksum checksum = isLegacy ? new CRC32() : new CRC32C();
     int stored = isLegacy ? view.getInt(headerIndex + 12) : batch().crc();
-    int at = position + (isLegacy ? 16 : 21);
+    int readPosition = position + (isLegacy ? 16 : 21);
     if (size <= window.capacity()) {
       headerIndex = ensureInWindow(position, size);
-      checksum.update(window.limit(headerIndex + size).position(headerIndex + at - position));
+      checksum.update(
+          window.limit(headerIndex + size).position(headerIndex + readPosition - position));
       window.clear();
-      at = end();
+      readPosition = end();
     }
     ByteBuffer chunk = CRC_BUFFER.get();
-    while (at < end()) {
-      chunk.clear().limit(Math.min(CRC_BUFFER_BYTES, end() - at));
-      at += read(chunk, at);
+    while (readPosition < end()) {
+      chunk.clear().limit(Math.min(CRC_BUFFER_BYTES, end() - readPosition));
+      readPosition += read(chunk, readPosition);
       checksum.update(chunk.flip());
     }
     if ((int) checksum.getValue() != stored) {

@@ -91,9 +91,9 @@ public final class BrokerMBeanManager implements AutoCloseable {
 
   /** Unregisters an MBean and drops its meter. */
   void remove(String name) {
-    ObjectName known = names.remove(name);
-    if (known != null) {
-      registry.unregister(known);
+    ObjectName objectName = names.remove(name);
+    if (objectName != null) {
+      registry.unregister(objectName);
     }
     meters.remove(name);
   }

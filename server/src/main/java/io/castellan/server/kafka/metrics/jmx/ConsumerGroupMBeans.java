@@ -28,7 +28,7 @@ final class ConsumerGroupMBeans {
   private static final long REFRESH_BACKOFF_FACTOR = 50;
 
   /** The latest group snapshot and the lags by MBean name. */
-  private record Snapshot(GroupMetricsSnapshot report, Map<String, Long> lags) {}
+  private record Snapshot(GroupMetricsSnapshot groups, Map<String, Long> lags) {}
 
   private final GroupMetricsSnapshot.Source source;
   private final Clock clock;
@@ -48,13 +48,13 @@ final class ConsumerGroupMBeans {
     long nowMs = clock.monotonicMs();
     if (nowMs >= refreshAtMs) {
       refreshAtMs = Long.MAX_VALUE;
-      source.collect(report -> onReport(report, nowMs));
+      source.collect(groups -> onSnapshot(groups, nowMs));
     }
-    beans.gauge(MANAGER + "NumGroups", () -> snapshot.report.groupCount());
-    beans.gauge(MANAGER + "NumOffsets", () -> snapshot.report.offsetCount());
+    beans.gauge(MANAGER + "NumGroups", () -> snapshot.groups.groupCount());
+    beans.gauge(MANAGER + "NumOffsets", () -> snapshot.groups.offsetCount());
     for (String state : STATES) {
       beans.gauge(
-          MANAGER + "NumGroups" + state, () -> snapshot.report.states().getOrDefault(state, 0));
+          MANAGER + "NumGroups" + state, () -> snapshot.groups.states().getOrDefault(state, 0));
     }
     Map<String, Long> lags = snapshot.lags;
     for (String name : List.copyOf(registered)) {
@@ -70,9 +70,9 @@ final class ConsumerGroupMBeans {
     }
   }
 
-  private void onReport(GroupMetricsSnapshot report, long requestedMs) {
+  private void onSnapshot(GroupMetricsSnapshot groups, long requestedMs) {
     Map<String, Long> lags = new HashMap<>();
-    for (GroupLag lag : report.lags()) {
+    for (GroupLag lag : groups.lags()) {
       if (lag.isKnown()) {
         lags.merge(
             LAG
@@ -83,7 +83,7 @@ final class ConsumerGroupMBeans {
             Long::sum);
       }
     }
-    snapshot = new Snapshot(report, lags);
+    snapshot = new Snapshot(groups, lags);
     long nowMs = clock.monotonicMs();
     refreshAtMs = nowMs + Math.max(REFRESH_MS, REFRESH_BACKOFF_FACTOR * (nowMs - requestedMs));
   }

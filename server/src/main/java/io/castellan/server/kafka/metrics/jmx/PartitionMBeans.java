@@ -28,25 +28,25 @@ final class PartitionMBeans {
     String log = "kafka.log:type=Log,name=";
     String partition = "kafka.cluster:type=Partition,name=";
     Map<String, Function<HostedPartitionHandle, Object>> gauges = new LinkedHashMap<>();
-    gauges.put(log + "Size", proxy -> proxy.view().sizeInBytes());
-    gauges.put(log + "NumLogSegments", proxy -> proxy.view().segmentCount());
-    gauges.put(log + "LogStartOffset", proxy -> proxy.view().logStartOffset());
-    gauges.put(log + "LogEndOffset", proxy -> proxy.view().logEndOffset());
+    gauges.put(log + "Size", handle -> handle.view().sizeInBytes());
+    gauges.put(log + "NumLogSegments", handle -> handle.view().segmentCount());
+    gauges.put(log + "LogStartOffset", handle -> handle.view().logStartOffset());
+    gauges.put(log + "LogEndOffset", handle -> handle.view().logEndOffset());
     gauges.put(
         partition + "UnderReplicated",
-        proxy -> flag(proxy, PartitionReplicationPredicates.isUnderReplicated(proxy)));
+        handle -> flag(handle, PartitionReplicationPredicates.isUnderReplicated(handle)));
     gauges.put(
         partition + "UnderMinIsr",
-        proxy -> flag(proxy, PartitionReplicationPredicates.isUnderMinIsr(proxy)));
+        handle -> flag(handle, PartitionReplicationPredicates.isUnderMinIsr(handle)));
     gauges.put(
         partition + "InSyncReplicasCount",
-        proxy -> proxy.role().isLeader() ? proxy.role().isr().size() : 0);
+        handle -> handle.role().isLeader() ? handle.role().isr().size() : 0);
     gauges.put(
         partition + "ReplicasCount",
-        proxy -> proxy.role().isLeader() ? proxy.role().replicas().size() : 0);
+        handle -> handle.role().isLeader() ? handle.role().replicas().size() : 0);
     gauges.put(
         partition + "LastStableOffsetLag",
-        proxy -> proxy.view().highWatermark() - proxy.view().lastStableOffset());
+        handle -> handle.view().highWatermark() - handle.view().lastStableOffset());
     return gauges;
   }
 
@@ -60,10 +60,10 @@ final class PartitionMBeans {
         partitions
             .all()
             .collect(Collectors.toMap(HostedPartitionHandle::topicPartition, Function.identity()));
-    for (var before : List.copyOf(registered.entrySet())) {
-      if (current.get(before.getKey()) != before.getValue()) {
-        registered.remove(before.getKey());
-        GAUGES.keySet().forEach(name -> beans.remove(name + tags(before.getKey())));
+    for (var entry : List.copyOf(registered.entrySet())) {
+      if (current.get(entry.getKey()) != entry.getValue()) {
+        registered.remove(entry.getKey());
+        GAUGES.keySet().forEach(name -> beans.remove(name + tags(entry.getKey())));
       }
     }
     current.forEach(

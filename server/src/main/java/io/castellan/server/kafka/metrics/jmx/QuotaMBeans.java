@@ -27,14 +27,14 @@ final class QuotaMBeans {
     addTotals(beans, quotas);
     Set<String> stale = new HashSet<>(registered.keySet());
     quotas.forEachUsage(
-        (key, entity, perSecond, tokens, throttleTimeMs) -> {
-          String name = "kafka.server:type=" + type(key) + tags(entity);
+        (quotaType, entity, perSecond, tokens, throttleTimeMs) -> {
+          String name = "kafka.server:type=" + type(quotaType) + tags(entity);
           stale.remove(name);
           Usage usage = registered.computeIfAbsent(name, absentName -> new Usage());
           usage.perSecond = perSecond;
           usage.tokens = tokens;
           usage.throttleTimeMs = throttleTimeMs;
-          beans.add(name, () -> bean(key, usage));
+          beans.add(name, () -> bean(quotaType, usage));
         });
     for (String name : stale) {
       registered.remove(name);
@@ -47,32 +47,32 @@ final class QuotaMBeans {
    * from quotas.
    */
   private static void addTotals(BrokerMBeanManager beans, ClientQuotaManager quotas) {
-    for (ClientQuotaType key : ClientQuotaType.values()) {
-      if (!key.isIpQuota()) {
+    for (ClientQuotaType quotaType : ClientQuotaType.values()) {
+      if (!quotaType.isIpQuota()) {
         Map<String, Supplier<Object>> values = new LinkedHashMap<>();
-        values.put("queue-size", () -> (double) quotas.throttledCount(key));
-        if (key == ClientQuotaType.REQUEST_PERCENTAGE) {
+        values.put("queue-size", () -> (double) quotas.throttledCount(quotaType));
+        if (quotaType == ClientQuotaType.REQUEST_PERCENTAGE) {
           values.put("exempt-request-time", quotas::exemptPercent);
         }
-        beans.add("kafka.server:type=" + type(key), () -> KafkaMetricMBean.of(values));
+        beans.add("kafka.server:type=" + type(quotaType), () -> KafkaMetricMBean.of(values));
       }
     }
   }
 
-  private static KafkaMetricMBean bean(ClientQuotaType key, Usage usage) {
+  private static KafkaMetricMBean bean(ClientQuotaType quotaType, Usage usage) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
-    values.put(rateAttribute(key), () -> usage.perSecond);
-    if (key == ClientQuotaType.CONTROLLER_MUTATION_RATE) {
+    values.put(rateAttribute(quotaType), () -> usage.perSecond);
+    if (quotaType == ClientQuotaType.CONTROLLER_MUTATION_RATE) {
       values.put("tokens", () -> usage.tokens);
     }
-    if (key != ClientQuotaType.CONNECTION_CREATION_RATE) {
+    if (quotaType != ClientQuotaType.CONNECTION_CREATION_RATE) {
       values.put("throttle-time", () -> usage.throttleTimeMs);
     }
     return KafkaMetricMBean.of(values);
   }
 
-  private static String type(ClientQuotaType key) {
-    return switch (key) {
+  private static String type(ClientQuotaType quotaType) {
+    return switch (quotaType) {
       case PRODUCER_BYTE_RATE -> "Produce";
       case CONSUMER_BYTE_RATE -> "Fetch";
       case REQUEST_PERCENTAGE -> "Request";
@@ -81,8 +81,8 @@ final class QuotaMBeans {
     };
   }
 
-  private static String rateAttribute(ClientQuotaType key) {
-    return switch (key) {
+  private static String rateAttribute(ClientQuotaType quotaType) {
+    return switch (quotaType) {
       case PRODUCER_BYTE_RATE, CONSUMER_BYTE_RATE -> "byte-rate";
       case REQUEST_PERCENTAGE -> "request-time";
       case CONTROLLER_MUTATION_RATE -> "mutation-rate";

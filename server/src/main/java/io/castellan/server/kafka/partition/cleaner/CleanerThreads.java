@@ -36,7 +36,7 @@ final class CleanerThreads implements AutoCloseable {
   CleanerThreads(
       LogCleaner.Config config,
       LogManager logManager,
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       LaneGroup lanes,
       Consumer<LogDirectory> onCleaned,
       LogCleanerStats stats) {
@@ -46,7 +46,7 @@ final class CleanerThreads implements AutoCloseable {
     this.onCleaned = onCleaned;
     this.stats = stats;
     this.managerLane = lanes.forHash(0);
-    this.manager = new LogCleanerManager(managerLane, table);
+    this.manager = new LogCleanerManager(managerLane, registry);
   }
 
   void start() {
@@ -54,10 +54,10 @@ final class CleanerThreads implements AutoCloseable {
     for (Lane lane : lanes.all()) {
       Throttler throttler = new Throttler(() -> rate, lane.clock()::nanoTime);
       throttlers.add(throttler);
-      LogCleanerThreadResources workspace =
+      LogCleanerThreadResources resources =
           new LogCleanerThreadResources(
               config.limits(), count -> onBytes(throttler, count), throttler::isStopped);
-      managerLane.execute(() -> findWork(lane, workspace, throttler));
+      managerLane.execute(() -> findWork(lane, resources, throttler));
     }
     lanes.start();
   }
@@ -66,14 +66,14 @@ final class CleanerThreads implements AutoCloseable {
    * Assigns the dirtiest log to a cleaner lane, or retries after the backoff. Runs on the manager's
    * lane.
    */
-  private void findWork(Lane lane, LogCleanerThreadResources workspace, Throttler throttler) {
+  private void findWork(Lane lane, LogCleanerThreadResources resources, Throttler throttler) {
     if (throttler.isStopped()) {
       return;
     }
     stats.lastRunMs = lane.clock().monotonicMs();
     LogCleanerManager.LogToClean logToClean = manager.grabDirtiestLog(lane.clock().wallClockMs());
     if (logToClean == null) {
-      managerLane.schedule(config.backoffMs(), () -> findWork(lane, workspace, throttler));
+      managerLane.schedule(config.backoffMs(), () -> findWork(lane, resources, throttler));
       return;
     }
     activeCompactions++;
@@ -81,9 +81,9 @@ final class CleanerThreads implements AutoCloseable {
         new CompactionTask(
             lane,
             logToClean,
-            workspace,
+            resources,
             logManager,
-            outcome -> onCompactionFinished(logToClean, outcome, lane, workspace, throttler));
+            outcome -> onCompactionFinished(logToClean, outcome, lane, resources, throttler));
     lane.execute(task::start);
   }
 
@@ -91,7 +91,7 @@ final class CleanerThreads implements AutoCloseable {
       LogCleanerManager.LogToClean logToClean,
       CompactionTask.Outcome outcome,
       Lane lane,
-      LogCleanerThreadResources workspace,
+      LogCleanerThreadResources resources,
       Throttler throttler) {
     managerLane.execute(
         () -> {
@@ -110,7 +110,7 @@ final class CleanerThreads implements AutoCloseable {
           if (throttler.isStopped() && activeCompactions == 0) {
             onIdle.run();
           }
-          findWork(lane, workspace, throttler);
+          findWork(lane, resources, throttler);
         });
   }
 

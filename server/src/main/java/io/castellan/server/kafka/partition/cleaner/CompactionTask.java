@@ -50,7 +50,7 @@ public final class CompactionTask {
    */
   private final PartitionLog source;
 
-  private final LogCleanerThreadResources workspace;
+  private final LogCleanerThreadResources resources;
   private final LogManager logManager;
   private final Consumer<Outcome> onFinished;
   private @Nullable LogCompaction compaction;
@@ -73,14 +73,14 @@ public final class CompactionTask {
   public CompactionTask(
       Lane lane,
       LogCleanerManager.LogToClean logToClean,
-      LogCleanerThreadResources workspace,
+      LogCleanerThreadResources resources,
       LogManager logManager,
       Consumer<Outcome> onFinished) {
     this.lane = lane;
     this.logToClean = logToClean;
     this.partition = logToClean.partition();
     this.source = partition.log();
-    this.workspace = workspace;
+    this.resources = resources;
     this.logManager = logManager;
     this.onFinished = onFinished;
   }
@@ -124,7 +124,7 @@ public final class CompactionTask {
                   source,
                   partition.config(),
                   logToClean.range(),
-                  workspace,
+                  resources,
                   lane.clock().wallClockMs());
           compaction = started;
           runOnLogLane(PartitionLog::lastRecords, producers -> cleanNext(started, producers));
@@ -189,8 +189,8 @@ public final class CompactionTask {
         });
   }
 
-  private void onCleanerOffsetUpdated(boolean clean) {
-    if (!clean) {
+  private void onCleanerOffsetUpdated(boolean updated) {
+    if (!updated) {
       finish(Outcome.ABORTED);
       return;
     }

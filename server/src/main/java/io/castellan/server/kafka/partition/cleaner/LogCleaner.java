@@ -37,7 +37,7 @@ public final class LogCleaner implements AutoCloseable {
       double bytesPerSecond) {}
 
   private final LogManager logManager;
-  private final HostedPartitionRegistry table;
+  private final HostedPartitionRegistry registry;
   private final Lane lane;
   private final IntFunction<LaneGroup> laneFactory;
   private final Consumer<LogDirectory> onCleaned;
@@ -55,12 +55,12 @@ public final class LogCleaner implements AutoCloseable {
    */
   public LogCleaner(
       LogManager logManager,
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       Lane lane,
       IntFunction<LaneGroup> laneFactory,
       Consumer<LogDirectory> onCleaned) {
     this.logManager = logManager;
-    this.table = table;
+    this.registry = registry;
     this.lane = lane;
     this.laneFactory = laneFactory;
     this.onCleaned = onCleaned;
@@ -102,7 +102,12 @@ public final class LogCleaner implements AutoCloseable {
   private void startThreads(Config newConfig) {
     CleanerThreads next =
         new CleanerThreads(
-            newConfig, logManager, table, laneFactory.apply(newConfig.threads()), onCleaned, stats);
+            newConfig,
+            logManager,
+            registry,
+            laneFactory.apply(newConfig.threads()),
+            onCleaned,
+            stats);
     cleanerThreads = next;
     next.start();
   }

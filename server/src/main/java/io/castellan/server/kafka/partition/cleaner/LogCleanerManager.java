@@ -27,7 +27,7 @@ public final class LogCleanerManager {
   public record LogToClean(Partition partition, CleanableRange range) {}
 
   private final Lane lane;
-  private final HostedPartitionRegistry table;
+  private final HostedPartitionRegistry registry;
   private final Set<TopicPartition> inProgress = new HashSet<>();
 
   /** The time until which each log with an aborted compaction is skipped. */
@@ -39,9 +39,9 @@ public final class LogCleanerManager {
    */
   private final Map<Partition, String> uncleanable = new WeakHashMap<>();
 
-  LogCleanerManager(Lane lane, HostedPartitionRegistry table) {
+  LogCleanerManager(Lane lane, HostedPartitionRegistry registry) {
     this.lane = lane;
-    this.table = table;
+    this.registry = registry;
   }
 
   /**
@@ -52,8 +52,9 @@ public final class LogCleanerManager {
     lane.assertOwner();
     backoffUntilMs.values().removeIf(until -> until <= lane.clock().monotonicMs());
     LogToClean dirtiest = null;
-    for (HostedPartitionHandle proxy : (Iterable<HostedPartitionHandle>) table.all()::iterator) {
-      LogToClean candidate = toCandidate(proxy.partition(), nowMs);
+    for (HostedPartitionHandle handle :
+        (Iterable<HostedPartitionHandle>) registry.all()::iterator) {
+      LogToClean candidate = toCandidate(handle.partition(), nowMs);
       if (candidate != null
           && (dirtiest == null || candidate.range.dirtyRatio() > dirtiest.range.dirtyRatio())) {
         dirtiest = candidate;

@@ -50,15 +50,15 @@ public final class FutureLogCopier {
   }
 
   /** Returns the end offset of the last leader epoch that both logs have in common (KIP-279). */
-  private static long findCommonEndOffset(LogView one, LogView other) {
-    int epoch = Math.min(one.latestLeaderEpoch(), other.latestLeaderEpoch());
+  private static long findCommonEndOffset(LogView source, LogView future) {
+    int epoch = Math.min(source.latestLeaderEpoch(), future.latestLeaderEpoch());
     while (true) {
-      LeaderEpochFileCache.Entry end = one.endOffsetForEpoch(epoch);
-      LeaderEpochFileCache.Entry otherEnd = other.endOffsetForEpoch(end.epoch());
-      if (end.epoch() == otherEnd.epoch()) {
-        return Math.min(end.startOffset(), otherEnd.startOffset());
+      LeaderEpochFileCache.Entry sourceEnd = source.endOffsetForEpoch(epoch);
+      LeaderEpochFileCache.Entry futureEnd = future.endOffsetForEpoch(sourceEnd.epoch());
+      if (sourceEnd.epoch() == futureEnd.epoch()) {
+        return Math.min(sourceEnd.startOffset(), futureEnd.startOffset());
       }
-      epoch = otherEnd.epoch();
+      epoch = futureEnd.epoch();
     }
   }
 

@@ -47,7 +47,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
   private static final long THROTTLE_RECHECK_MS = 1000;
 
   private final LogManager logManager;
-  private final HostedPartitionRegistry table;
+  private final HostedPartitionRegistry registry;
   private final Lane lane;
   private final FutureLogCopier copier = new FutureLogCopier();
   private final Throttler throttler;
@@ -64,11 +64,11 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
    */
   public ReplicaAlterLogDirsManager(
       LogManager logManager,
-      HostedPartitionRegistry table,
+      HostedPartitionRegistry registry,
       Lane lane,
       LongSupplier bytesPerSecond) {
     this.logManager = logManager;
-    this.table = table;
+    this.registry = registry;
     this.lane = lane;
     this.throttler =
         new Throttler(
@@ -100,12 +100,12 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     if (target == null) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
-    HostedPartitionHandle proxy = table.find(topicPartition);
-    if (proxy == null) {
+    HostedPartitionHandle handle = registry.find(topicPartition);
+    if (handle == null) {
       directories.setPreferredDirectory(topicPartition, target);
       return ErrorCode.REPLICA_NOT_AVAILABLE;
     }
-    Partition partition = proxy.partition();
+    Partition partition = handle.partition();
     if (partition.isOffline()) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }

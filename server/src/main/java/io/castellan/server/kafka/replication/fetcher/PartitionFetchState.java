@@ -39,12 +39,12 @@ final class PartitionFetchState {
   /**
    * Sets the next request to send for this partition.
    *
-   * @param fetch the sequence number of the first Fetch that can include it
+   * @param fetchNumber the sequence number of the first Fetch that can include it
    */
-  void setPendingRequest(ReplicaFetcherAction.SendRequest next, int fetch) {
+  void setPendingRequest(ReplicaFetcherAction.SendRequest next, int fetchNumber) {
     clearPendingRequest();
     pendingRequest = next;
-    firstFetchNumber = fetch;
+    firstFetchNumber = fetchNumber;
   }
 
   /** Clears the request while the partition processes a response or backs off. */
@@ -57,8 +57,8 @@ final class PartitionFetchState {
   /**
    * Returns true if the Fetch with this sequence number carried the partition's current request.
    */
-  boolean isIncludedIn(int fetch) {
-    return pendingFetch() != null && firstFetchNumber <= fetch;
+  boolean isIncludedIn(int fetchNumber) {
+    return pendingFetch() != null && firstFetchNumber <= fetchNumber;
   }
 
   /** Records the leader's error code. Returns true if it differs from the previous one. */
@@ -103,8 +103,8 @@ final class PartitionFetchState {
   /** Returns the pending OffsetForLeaderEpoch lookup, or null if there is none. */
   FollowerFetchStateMachine.@Nullable FetchEpochEndOffset pendingEpochLookup() {
     return pendingRequest != null
-            && pendingRequest.step() instanceof FollowerFetchStateMachine.FetchEpochEndOffset end
-        ? end
+            && pendingRequest.step() instanceof FollowerFetchStateMachine.FetchEpochEndOffset lookup
+        ? lookup
         : null;
   }
 }

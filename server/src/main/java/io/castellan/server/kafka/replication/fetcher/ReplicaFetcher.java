@@ -42,7 +42,7 @@ final class ReplicaFetcher {
   private final int leader;
   private final EventLoop loop;
   private final ReplicaFetcherConfig config;
-  private final Supplier<@Nullable InterBrokerClient> linkFactory;
+  private final Supplier<@Nullable InterBrokerClient> clientFactory;
   private final ReplicaFetcherRequestBuilder requests;
   private final ReplicaFetcherResponseHandler responseHandler =
       new ReplicaFetcherResponseHandler(this);
@@ -65,7 +65,7 @@ final class ReplicaFetcher {
   /** Whether the replication throttle excluded partitions from the last fetch. */
   private boolean throttled;
 
-  private @Nullable InterBrokerClient link;
+  private @Nullable InterBrokerClient client;
 
   /**
    * The request versions negotiated on the current connection; null until the ApiVersions response
@@ -87,7 +87,7 @@ final class ReplicaFetcher {
   /**
    * Creates a fetcher with no partitions.
    *
-   * @param linkFactory creates a client for the leader on this event loop, or returns null if the
+   * @param clientFactory creates a client for the leader on this event loop, or returns null if the
    *     leader's address is unknown
    */
   ReplicaFetcher(
@@ -95,11 +95,11 @@ final class ReplicaFetcher {
       EventLoop loop,
       ReplicaFetcherConfig config,
       Supplier<Long> brokerEpoch,
-      Supplier<@Nullable InterBrokerClient> linkFactory) {
+      Supplier<@Nullable InterBrokerClient> clientFactory) {
     this.leader = leader;
     this.loop = loop;
     this.config = config;
-    this.linkFactory = linkFactory;
+    this.clientFactory = clientFactory;
     this.requests = new ReplicaFetcherRequestBuilder(config, brokerEpoch);
   }
 
@@ -171,9 +171,9 @@ final class ReplicaFetcher {
   }
 
   private void disconnect() {
-    if (link != null) {
-      link.close();
-      link = null;
+    if (client != null) {
+      client.close();
+      client = null;
     }
     versions = null;
   }
@@ -377,7 +377,7 @@ final class ReplicaFetcher {
    * Sends ApiVersions so that a leader on an older release gets request versions that it supports.
    */
   private void negotiateVersions() {
-    InterBrokerClient connection = getOrCreateLink();
+    InterBrokerClient connection = getOrCreateClient();
     if (connection == null) {
       return;
     }
@@ -401,8 +401,8 @@ final class ReplicaFetcher {
         });
   }
 
-  private List<PartitionFetchState> select(Predicate<PartitionFetchState> entry) {
-    return needOffsetLookup.stream().filter(entry).toList();
+  private List<PartitionFetchState> select(Predicate<PartitionFetchState> filter) {
+    return needOffsetLookup.stream().filter(filter).toList();
   }
 
   private void listOffsets(
@@ -439,19 +439,19 @@ final class ReplicaFetcher {
     }
   }
 
-  private @Nullable InterBrokerClient getOrCreateLink() {
-    if (link == null) {
-      link = linkFactory.get();
+  private @Nullable InterBrokerClient getOrCreateClient() {
+    if (client == null) {
+      client = clientFactory.get();
     }
-    if (link == null) {
+    if (client == null) {
       onFailure("the address of broker " + leader + " is unknown");
     }
-    return link;
+    return client;
   }
 
   private <Q extends Record, R extends Record> void send(
       ApiKey api, int version, Q request, Class<R> responseType, Consumer<R> consumer) {
-    InterBrokerClient connection = getOrCreateLink();
+    InterBrokerClient connection = getOrCreateClient();
     if (connection == null) {
       return;
     }

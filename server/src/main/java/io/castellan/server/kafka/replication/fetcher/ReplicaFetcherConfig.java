@@ -15,7 +15,7 @@ import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
  * @param backoffMs {@code replica.fetch.backoff.ms}: the delay before retrying a partition or
  *     leader after an error
  * @param versions the request versions to use
- * @param link the config of each connection to a leader
+ * @param clientConfig the config of each connection to a leader
  * @param throttle the follower replication throttle
  */
 public record ReplicaFetcherConfig(
@@ -27,5 +27,5 @@ public record ReplicaFetcherConfig(
     int maxResponseBytes,
     int backoffMs,
     ReplicaFetcherApiVersions versions,
-    InterBrokerClientConfig link,
+    InterBrokerClientConfig clientConfig,
     ReplicationThrottle throttle) {}

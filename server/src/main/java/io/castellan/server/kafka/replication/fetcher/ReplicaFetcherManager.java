@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoCloseable {
   /** Creates the clients that connect to leaders. Thread-safe. */
-  public interface LinkFactory {
+  public interface ClientFactory {
     /**
      * Creates a client for a broker, without connecting it.
      *
      * @param loop the event loop that will own the client
      * @return the client, or null if the broker's address is unknown
      */
-    @Nullable InterBrokerClient createLink(int brokerId, EventLoop loop);
+    @Nullable InterBrokerClient createClient(int brokerId, EventLoop loop);
   }
 
   private record Key(int leader, int index) {}
@@ -36,7 +36,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
 
   private final ReplicaFetcherConfig config;
   private final EventLoopGroup loops;
-  private final LinkFactory linkFactory;
+  private final ClientFactory clientFactory;
   private final Supplier<Long> brokerEpoch;
   private final ConcurrentHashMap<Key, ReplicaFetcher> fetchers = new ConcurrentHashMap<>();
   private volatile int perLeader;
@@ -51,12 +51,12 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   public ReplicaFetcherManager(
       ReplicaFetcherConfig config,
       EventLoopGroup loops,
-      LinkFactory linkFactory,
+      ClientFactory clientFactory,
       Supplier<Long> brokerEpoch) {
     this.config = config;
     this.perLeader = config.fetchersPerLeader();
     this.loops = loops;
-    this.linkFactory = linkFactory;
+    this.clientFactory = clientFactory;
     this.brokerEpoch = brokerEpoch;
   }
 
@@ -106,7 +106,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   private ReplicaFetcher createFetcher(Key key) {
     EventLoop loop = loops.next();
     return new ReplicaFetcher(
-        key.leader, loop, config, brokerEpoch, () -> linkFactory.createLink(key.leader, loop));
+        key.leader, loop, config, brokerEpoch, () -> clientFactory.createClient(key.leader, loop));
   }
 
   /**

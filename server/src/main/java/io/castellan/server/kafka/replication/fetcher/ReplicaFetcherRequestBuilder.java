@@ -80,11 +80,11 @@ final class ReplicaFetcherRequestBuilder {
         "");
   }
 
-  OffsetForLeaderEpoch.Request offsetForLeaderEpoch(List<PartitionFetchState> diverged) {
+  OffsetForLeaderEpoch.Request offsetForLeaderEpoch(List<PartitionFetchState> partitions) {
     return new OffsetForLeaderEpoch.Request(
         config.brokerId(),
         byTopic(
-            diverged,
+            partitions,
             OffsetForLeaderEpoch.Request.OffsetForLeaderTopic::new,
             state ->
                 new OffsetForLeaderEpoch.Request.OffsetForLeaderPartition(

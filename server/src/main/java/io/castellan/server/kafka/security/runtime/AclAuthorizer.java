@@ -26,7 +26,7 @@ public final class AclAuthorizer implements Authorizer {
   private static final String ALLOWED = "Principal = {} is Allowed" + DETAILS;
 
   private final AuthorizerSettings settings;
-  private volatile Supplier<KafkaAclSnapshot> aclTable = () -> KafkaAclSnapshot.EMPTY;
+  private volatile Supplier<KafkaAclSnapshot> aclSource = () -> KafkaAclSnapshot.EMPTY;
 
   public AclAuthorizer(AuthorizerSettings settings) {
     this.settings = settings;
@@ -36,8 +36,8 @@ public final class AclAuthorizer implements Authorizer {
    * Sets the source of the ACLs. There are no ACLs until then, but no request is served before this
    * is called.
    */
-  public void setAclSource(Supplier<KafkaAclSnapshot> table) {
-    aclTable = table;
+  public void setAclSource(Supplier<KafkaAclSnapshot> source) {
+    aclSource = source;
   }
 
   @Override
@@ -85,7 +85,7 @@ public final class AclAuthorizer implements Authorizer {
     if (settings.superUsers().contains(principal)) {
       return true;
     }
-    return switch (aclTable.get().decide(principal, identity.host(), operation, type, name)) {
+    return switch (aclSource.get().decide(principal, identity.host(), operation, type, name)) {
       case ALLOWED -> true;
       case DENIED -> false;
       case NO_ACLS -> settings.allowsWithoutRules();
@@ -96,12 +96,12 @@ public final class AclAuthorizer implements Authorizer {
   public boolean authorizeByResourceType(
       KafkaConnectionIdentity identity, KafkaAclOperation operation, ResourceType type) {
     String principal = identity.principal().toString();
-    KafkaAclSnapshot table = aclTable.get();
+    KafkaAclSnapshot acls = aclSource.get();
     if (settings.superUsers().contains(principal)) {
       return true;
     }
     return settings.allowsWithoutRules()
-        ? !table.deniesAll(principal, identity.host(), operation, type)
-        : table.allowsAny(principal, identity.host(), operation, type);
+        ? !acls.deniesAll(principal, identity.host(), operation, type)
+        : acls.allowsAny(principal, identity.host(), operation, type);
   }
 }

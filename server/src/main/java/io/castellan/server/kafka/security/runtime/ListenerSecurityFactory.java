@@ -67,16 +67,16 @@ public final class ListenerSecurityFactory {
    * @throws IOException if a file cannot be read or a login fails
    */
   ListenerAuthConfig forListener(String name, ListenerSecurity security) throws IOException {
-    SslPrincipalMapper subjects;
+    SslPrincipalMapper principalMapper;
     try {
-      subjects = SslPrincipalMapper.parse(security.subjectNames());
+      principalMapper = SslPrincipalMapper.parse(security.subjectNames());
     } catch (IllegalArgumentException e) {
       throw new ConfigException("Invalid ssl.principal.mapping.rules: " + e.getMessage());
     }
     ListenerSecurity.Sasl sasl = security.sasl();
     return new ListenerAuthConfig(
         security.tls() == null ? null : new ListenerTlsMode(TlsContext.open(security.tls()), false),
-        subjects,
+        principalMapper,
         sasl == null ? null : createSaslMechanisms(name, sasl));
   }
 
@@ -86,7 +86,7 @@ public final class ListenerSecurityFactory {
    *
    * @throws ConfigException if the config is invalid; the message names the key
    */
-  static ChannelSecurityInitializer forInterBrokerLink(
+  static ChannelSecurityInitializer forInterBrokerConnections(
       ListenerSettings listeners, String listener, Codecs codecs) throws IOException {
     ListenerSecurity security = listeners.security(listener);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
@@ -242,15 +242,15 @@ public final class ListenerSecurityFactory {
    * of other realms.
    */
   static UnaryOperator<String> kerberosNameMapper(String rules, String defaultRealm) {
-    KerberosShortNamer names;
+    KerberosShortNamer shortNamer;
     try {
-      names = KerberosShortNamer.parse(rules.replace(',', ' '), defaultRealm);
+      shortNamer = KerberosShortNamer.parse(rules.replace(',', ' '), defaultRealm);
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
           "Invalid sasl.kerberos.principal.to.local.rules: " + e.getMessage());
     }
     return principal -> {
-      String name = names.shortName(KerberosName.parse(principal));
+      String name = shortNamer.shortName(KerberosName.parse(principal));
       if (name == null) {
         throw new IllegalArgumentException(
             "No rule in sasl.kerberos.principal.to.local.rules matches " + principal);

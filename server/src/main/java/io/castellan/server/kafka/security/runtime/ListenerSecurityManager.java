@@ -48,8 +48,9 @@ public final class ListenerSecurityManager {
   private final DynamicConfigPasswordCipher passwords;
   private final ListenerSecurityFactory securityFactory;
   private final Codecs codecs;
-  private final Map<String, ListenerAuthConfig> listenerGuards = new ConcurrentHashMap<>();
-  private final Map<String, ChannelSecurityInitializer> linkSecurity = new ConcurrentHashMap<>();
+  private final Map<String, ListenerAuthConfig> authConfigs = new ConcurrentHashMap<>();
+  private final Map<String, ChannelSecurityInitializer> interBrokerSecurity =
+      new ConcurrentHashMap<>();
   private volatile ListenerSettings settings;
   private boolean initialized;
 
@@ -80,10 +81,11 @@ public final class ListenerSecurityManager {
   private void configureAll() throws IOException {
     for (Endpoint endpoint : settings.listeners()) {
       String name = endpoint.name();
-      listenerGuards.put(name, securityFactory.forListener(name, settings.security(name)));
+      authConfigs.put(name, securityFactory.forListener(name, settings.security(name)));
     }
     for (String name : Set.copyOf(List.of(settings.interBroker(), settings.control()))) {
-      linkSecurity.put(name, ListenerSecurityFactory.forInterBrokerLink(settings, name, codecs));
+      interBrokerSecurity.put(
+          name, ListenerSecurityFactory.forInterBrokerConnections(settings, name, codecs));
     }
   }
 
@@ -141,9 +143,9 @@ public final class ListenerSecurityManager {
               + " {}",
           BrokerConfigLayers.redactedMessage(e, staticConfig, List.of(dynamicConfig)));
     }
-    boolean secured = initialized && updated.security().equals(settings.security());
+    boolean upToDate = initialized && updated.security().equals(settings.security());
     settings = updated;
-    if (!secured) {
+    if (!upToDate) {
       configureAll();
       initialized = true;
     }
@@ -166,7 +168,7 @@ public final class ListenerSecurityManager {
         if (settings.keeps(name, updated)) {
           reloadKeyStore(name, updated);
         } else {
-          listenerGuards.put(name, securityFactory.forListener(name, updated.security(name)));
+          authConfigs.put(name, securityFactory.forListener(name, updated.security(name)));
         }
       }
       settings = updated;
@@ -182,10 +184,11 @@ public final class ListenerSecurityManager {
   private void reloadKeyStore(String name, ListenerSettings updated) throws IOException {
     TlsSettings tls = updated.security(name).tls();
     if (tls != null && !tls.equals(settings.security(name).tls())) {
-      ListenerTlsMode port = new ListenerTlsMode(TlsContext.open(tls), false);
-      listenerGuards.computeIfPresent(name, (same, guard) -> guard.withTls(port));
-      if (linkSecurity.containsKey(name)) {
-        linkSecurity.put(name, ListenerSecurityFactory.forInterBrokerLink(updated, name, codecs));
+      ListenerTlsMode tlsMode = new ListenerTlsMode(TlsContext.open(tls), false);
+      authConfigs.computeIfPresent(name, (listenerName, authConfig) -> authConfig.withTls(tlsMode));
+      if (interBrokerSecurity.containsKey(name)) {
+        interBrokerSecurity.put(
+            name, ListenerSecurityFactory.forInterBrokerConnections(updated, name, codecs));
       }
       log.info("Reloaded TLS config listener={} keystore={}", name, tls.keys());
     }
@@ -236,22 +239,23 @@ public final class ListenerSecurityManager {
   }
 
   /** Returns the TLS and SASL requirements for new connections to a listener. */
-  public ListenerAuthConfig guard(String listener) {
-    return Objects.requireNonNull(listenerGuards.get(listener), listener);
+  public ListenerAuthConfig authConfig(String listener) {
+    return Objects.requireNonNull(authConfigs.get(listener), listener);
   }
 
   /**
    * Returns the security for outgoing connections to the listener of the same name on other
    * brokers.
    */
-  public ChannelSecurityInitializer linkSecurity(String listener) {
+  public ChannelSecurityInitializer interBrokerSecurity(String listener) {
     return new ChannelSecurityInitializer() {
       @Override
       public void onAccepted(Channel channel) {}
 
       @Override
       public void onConnecting(Channel channel, InetSocketAddress address) {
-        Objects.requireNonNull(linkSecurity.get(listener), listener).onConnecting(channel, address);
+        Objects.requireNonNull(interBrokerSecurity.get(listener), listener)
+            .onConnecting(channel, address);
       }
     };
   }

@@ -19,8 +19,8 @@ public final class ScramCredentialLookup {
 
   private volatile @Nullable Supplier<ClusterImage> image;
 
-  public void setImageSource(Supplier<ClusterImage> cluster) {
-    image = cluster;
+  public void setImageSource(Supplier<ClusterImage> source) {
+    image = source;
   }
 
   /** Returns a function that finds a user's credential for one mechanism. */

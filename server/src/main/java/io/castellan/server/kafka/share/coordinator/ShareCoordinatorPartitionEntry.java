@@ -24,7 +24,7 @@ final class ShareCoordinatorPartitionEntry {
   final SharePartitionKey key;
 
   /** The committed state; null if the log has none. */
-  @Nullable ShareCoordinatorPartitionState progress;
+  @Nullable ShareCoordinatorPartitionState state;
 
   private final ArrayDeque<QueuedOperation> waiting = new ArrayDeque<>(0);
   private boolean writing;
@@ -94,7 +94,7 @@ final class ShareCoordinatorPartitionEntry {
     append(
         ShareGroupStateRecordSerde.snapshot(key, snapshot),
         () -> {
-          progress = new ShareCoordinatorPartitionState(snapshot);
+          state = new ShareCoordinatorPartitionState(snapshot);
           logMayDiverge = false;
         },
         callback,
@@ -103,7 +103,7 @@ final class ShareCoordinatorPartitionEntry {
 
   /** Writes a tombstone. */
   void delete(Consumer<ErrorCode> callback, CoordinatorEffects out) {
-    append(ShareGroupStateRecordSerde.tombstone(key), () -> progress = null, callback, out);
+    append(ShareGroupStateRecordSerde.tombstone(key), () -> state = null, callback, out);
   }
 
   private void append(
@@ -130,7 +130,7 @@ final class ShareCoordinatorPartitionEntry {
 
   /** Returns whether the entry has no state and no pending work, so it can be removed. */
   boolean isUnused() {
-    return progress == null && !writing && waiting.isEmpty();
+    return state == null && !writing && waiting.isEmpty();
   }
 
   /** Fails the queued requests because the coordinator has moved. */

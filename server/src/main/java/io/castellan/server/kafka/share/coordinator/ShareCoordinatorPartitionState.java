@@ -70,9 +70,12 @@ final class ShareCoordinatorPartitionState {
         nowMs,
         recordStates.all().stream()
             .map(
-                run ->
+                range ->
                     new ShareStateRecord.StateBatch(
-                        run.first(), run.last(), run.value().state().code(), run.value().count()))
+                        range.first(),
+                        range.last(),
+                        range.value().state().code(),
+                        range.value().count()))
             .toList());
   }
 
@@ -83,9 +86,9 @@ final class ShareCoordinatorPartitionState {
         startOffset,
         recordStates.all().stream()
             .map(
-                run ->
+                range ->
                     new SharePartitionStateBatch(
-                        run.first(), run.last(), run.value().state(), run.value().count()))
+                        range.first(), range.last(), range.value().state(), range.value().count()))
             .toList());
   }
 

@@ -59,7 +59,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     ShareCoordinatorPartitionEntry entry = entry(key);
     entry.submit(
         (now, next) -> {
-          ShareCoordinatorPartitionState before = entry.progress;
+          ShareCoordinatorPartitionState before = entry.state;
           if (before != null && before.stateEpoch() > stateEpoch) {
             next.respond(callback, ErrorCode.FENCED_STATE_EPOCH);
           } else if (before != null && before.stateEpoch() == stateEpoch) {
@@ -105,7 +105,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     }
     entry.submit(
         (now, next) -> {
-          ShareCoordinatorPartitionState before = entry.progress;
+          ShareCoordinatorPartitionState before = entry.state;
           if (before == null) {
             next.respond(onError, ErrorCode.INVALID_REQUEST);
           } else if (leaderEpoch >= 0 && before.leaderEpoch() > leaderEpoch) {
@@ -142,35 +142,35 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    *     FENCED_STATE_EPOCH} for a stale epoch
    */
   public void write(
-      SharePartitionStateUpdate write,
+      SharePartitionStateUpdate update,
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorEffects out) {
-    ShareCoordinatorPartitionEntry entry = entries.get(write.key());
+    ShareCoordinatorPartitionEntry entry = entries.get(update.key());
     if (entry == null) {
       out.respond(callback, ErrorCode.INVALID_REQUEST);
       return;
     }
     entry.submit(
         (now, next) -> {
-          ShareCoordinatorPartitionState before = entry.progress;
+          ShareCoordinatorPartitionState before = entry.state;
           if (before == null) {
             next.respond(callback, ErrorCode.INVALID_REQUEST);
-          } else if (before.leaderEpoch() > write.leaderEpoch()) {
+          } else if (before.leaderEpoch() > update.leaderEpoch()) {
             next.respond(callback, ErrorCode.FENCED_LEADER_EPOCH);
-          } else if (before.stateEpoch() > write.stateEpoch()) {
+          } else if (before.stateEpoch() > update.stateEpoch()) {
             next.respond(callback, ErrorCode.FENCED_STATE_EPOCH);
           } else {
             // A delayed write must not move the start offset backwards.
-            boolean isStale = write.startOffset() < before.startOffset();
+            boolean isStale = update.startOffset() < before.startOffset();
             entry.update(
                 before,
                 new ShareStateRecord.Update(
                     before.snapshotEpoch(),
                     before.leaderEpoch(),
-                    isStale ? before.startOffset() : write.startOffset(),
-                    isStale ? before.deliveryCompleteCount() : write.deliveryCompleteCount(),
-                    write.batches().stream()
+                    isStale ? before.startOffset() : update.startOffset(),
+                    isStale ? before.deliveryCompleteCount() : update.deliveryCompleteCount(),
+                    update.batches().stream()
                         .map(
                             batch ->
                                 new ShareStateRecord.StateBatch(
@@ -200,7 +200,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     }
     entry.submit(
         (now, next) -> {
-          if (entry.progress == null) {
+          if (entry.state == null) {
             next.respond(callback, ErrorCode.NONE);
           } else {
             entry.delete(callback, next);
@@ -214,14 +214,14 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   /** Returns the summary of a share partition's state. */
   public SharePartitionStateSummary summary(SharePartitionKey key) {
     ShareCoordinatorPartitionEntry entry = entries.get(key);
-    ShareCoordinatorPartitionState progress = entry == null ? null : entry.progress;
-    return progress == null
+    ShareCoordinatorPartitionState state = entry == null ? null : entry.state;
+    return state == null
         ? SharePartitionStateSummary.NONE
         : new SharePartitionStateSummary(
-            progress.stateEpoch(),
-            progress.leaderEpoch(),
-            progress.startOffset(),
-            progress.deliveryCompleteCount());
+            state.stateEpoch(),
+            state.leaderEpoch(),
+            state.startOffset(),
+            state.deliveryCompleteCount());
   }
 
   /**
@@ -235,7 +235,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     for (ShareCoordinatorPartitionEntry entry : entries.values()) {
       entry.submit(
           (now, next) -> {
-            ShareCoordinatorPartitionState before = entry.progress;
+            ShareCoordinatorPartitionState before = entry.state;
             if (before == null) {
               next.respond(aggregator, ErrorCode.NONE);
             } else {
@@ -277,17 +277,17 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     if (value == null) {
       entries.remove(recordKey.shareKey());
     } else if (recordKey.isSnapshot()) {
-      ShareCoordinatorPartitionState progress =
+      ShareCoordinatorPartitionState state =
           new ShareCoordinatorPartitionState(
               ShareGroupStateRecordSerde.read(ShareStateRecord.Snapshot.class, value));
-      entry(recordKey.shareKey()).progress = progress;
+      entry(recordKey.shareKey()).state = state;
     } else {
       ShareCoordinatorPartitionEntry entry = entries.get(recordKey.shareKey());
       ShareStateRecord.Update update =
           ShareGroupStateRecordSerde.read(ShareStateRecord.Update.class, value);
-      if (entry != null && entry.progress != null) {
+      if (entry != null && entry.state != null) {
         // an update whose snapshot has been deleted is obsolete
-        entry.progress.apply(update);
+        entry.state.apply(update);
       }
     }
   }

@@ -38,8 +38,9 @@ final class ShareGroupStateRecordSerde {
     return new CoordinatorRecord(key(SNAPSHOT, key), null);
   }
 
-  private static byte[] key(short kind, SharePartitionKey key) {
-    return serialize(kind, new ShareStateRecord.Key(key.groupId(), key.topicId(), key.partition()));
+  private static byte[] key(short recordType, SharePartitionKey key) {
+    return serialize(
+        recordType, new ShareStateRecord.Key(key.groupId(), key.topicId(), key.partition()));
   }
 
   /**
@@ -49,14 +50,15 @@ final class ShareGroupStateRecordSerde {
    */
   static Key readKey(ByteBuffer key) {
     ByteBuf in = Unpooled.wrappedBuffer(key);
-    short kind = in.readShort();
-    if (kind != SNAPSHOT && kind != UPDATE) {
+    short recordType = in.readShort();
+    if (recordType != SNAPSHOT && recordType != UPDATE) {
       throw new IllegalArgumentException(
-          "Unknown __share_group_state record type " + kind + " (expected: 0 or 1)");
+          "Unknown __share_group_state record type " + recordType + " (expected: 0 or 1)");
     }
-    ShareStateRecord.Key read = CODECS.of(ShareStateRecord.Key.class, VERSION).read(in);
+    ShareStateRecord.Key parsedKey = CODECS.of(ShareStateRecord.Key.class, VERSION).read(in);
     return new Key(
-        new SharePartitionKey(read.groupId(), read.topicId(), read.partition()), kind == SNAPSHOT);
+        new SharePartitionKey(parsedKey.groupId(), parsedKey.topicId(), parsedKey.partition()),
+        recordType == SNAPSHOT);
   }
 
   /**

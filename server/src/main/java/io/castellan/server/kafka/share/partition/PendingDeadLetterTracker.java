@@ -36,26 +36,26 @@ final class PendingDeadLetterTracker {
   /** Returns the records that have entered the ARCHIVING state since the last call. */
   List<DeadLetterOffsetRange> pollNew() {
     List<DeadLetterOffsetRange> ranges = new ArrayList<>();
-    for (OffsetRangeMap.Range<InFlightState> run : window.all()) {
-      if (run.value().isArchiving()) {
-        pollNew(run, ranges);
+    for (OffsetRangeMap.Range<InFlightState> range : window.all()) {
+      if (range.value().isArchiving()) {
+        pollNew(range, ranges);
       }
     }
     return ranges;
   }
 
   private void pollNew(
-      OffsetRangeMap.Range<InFlightState> run, List<DeadLetterOffsetRange> ranges) {
-    long first = run.first();
-    while (first <= run.last()) {
+      OffsetRangeMap.Range<InFlightState> range, List<DeadLetterOffsetRange> ranges) {
+    long first = range.first();
+    while (first <= range.last()) {
       boolean isRejected = rejected.contains(first);
       long next = first;
-      while (next <= run.last() && rejected.contains(next) == isRejected && inFlight.add(next)) {
+      while (next <= range.last() && rejected.contains(next) == isRejected && inFlight.add(next)) {
         next++;
       }
       if (next > first) {
         ranges.add(
-            new DeadLetterOffsetRange(first, next - 1, run.value().deliveryCount(), isRejected));
+            new DeadLetterOffsetRange(first, next - 1, range.value().deliveryCount(), isRejected));
       }
       first = Math.max(next, first + 1);
     }

@@ -63,19 +63,19 @@ final class ShareFetchRecordAcquirer {
   }
 
   private void acquireRange(long first, long last) {
-    for (OffsetRangeMap.Range<InFlightState> run : window.between(first, last)) {
+    for (OffsetRangeMap.Range<InFlightState> range : window.between(first, last)) {
       if (finished || (request.strictRecordLimit() && remaining <= 0)) {
         return;
       }
-      if (run.value().isAvailable()) {
-        acquireRange(run);
+      if (range.value().isAvailable()) {
+        acquireRange(range);
       }
     }
   }
 
-  private void acquireRange(OffsetRangeMap.Range<InFlightState> run) {
-    long size = request.strictRecordLimit() ? Math.min(run.size(), remaining) : run.size();
-    if (run.first() >= window.end()) {
+  private void acquireRange(OffsetRangeMap.Range<InFlightState> range) {
+    long size = request.strictRecordLimit() ? Math.min(range.size(), remaining) : range.size();
+    if (range.first() >= window.end()) {
       long freeSlots = config.maxLocks() - window.size();
       // A batch is acquired whole even if it exceeds the record lock limit, but the window may grow
       // to at most twice that limit.
@@ -86,42 +86,42 @@ final class ShareFetchRecordAcquirer {
                   ? freeSlots
                   : freeSlots + config.maxLocks());
     }
-    size = throttleRedelivery(run.value().deliveryCount(), size);
+    size = throttleRedelivery(range.value().deliveryCount(), size);
     if (size <= 0) {
       finished = true;
       return;
     }
-    long last = run.first() + size - 1;
+    long last = range.first() + size - 1;
     window.update(
-        run.first(), last, before -> before.acquiredBy(request.memberId(), lockDeadlineMs));
-    addAcquired(run.first(), last, (short) (run.value().deliveryCount() + 1));
+        range.first(), last, before -> before.acquiredBy(request.memberId(), lockDeadlineMs));
+    addAcquired(range.first(), last, (short) (range.value().deliveryCount() + 1));
     remaining -= size;
   }
 
   /** Returns how many records with the given delivery count may be acquired together. */
-  private long throttleRedelivery(int count, long size) {
+  private long throttleRedelivery(int deliveryCount, long size) {
     int limit = config.deliveryLimit();
     int half = (limit + 1) / 2;
-    if (count == 0 || count < half) {
+    if (deliveryCount == 0 || deliveryCount < half) {
       return size;
     }
     finished = true;
-    if (count >= limit - 1) {
+    if (deliveryCount >= limit - 1) {
       return acquired.isEmpty() ? Math.min(size, 1) : 0;
     }
-    return Math.min(size, Math.max(1, size >> (count - half + 1)));
+    return Math.min(size, Math.max(1, size >> (deliveryCount - half + 1)));
   }
 
-  private void addAcquired(long first, long last, short count) {
-    int at = acquired.size() - 1;
-    AcquiredRecords before = at < 0 ? null : acquired.get(at);
-    if (before != null
-        && before.lastOffset() + 1 == first
-        && before.deliveryCount() == count
-        && before.count() < request.batchSize()) {
-      acquired.set(at, new AcquiredRecords(before.firstOffset(), last, count));
+  private void addAcquired(long first, long last, short deliveryCount) {
+    int lastIndex = acquired.size() - 1;
+    AcquiredRecords previous = lastIndex < 0 ? null : acquired.get(lastIndex);
+    if (previous != null
+        && previous.lastOffset() + 1 == first
+        && previous.deliveryCount() == deliveryCount
+        && previous.count() < request.batchSize()) {
+      acquired.set(lastIndex, new AcquiredRecords(previous.firstOffset(), last, deliveryCount));
     } else {
-      acquired.add(new AcquiredRecords(first, last, count));
+      acquired.add(new AcquiredRecords(first, last, deliveryCount));
     }
   }
 }

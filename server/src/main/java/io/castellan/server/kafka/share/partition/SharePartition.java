@@ -18,7 +18,7 @@ public final class SharePartition {
   private final Supplier<SharePartitionConfig> config;
   private final SharePartitionInFlightRecords window;
   private final SharePartitionStateWriteQueue stateWriteQueue;
-  private final PendingDeadLetterTracker archiving;
+  private final PendingDeadLetterTracker deadLetters;
   private long nextLockExpiryMs = Long.MAX_VALUE;
   private boolean fenced;
 
@@ -40,7 +40,7 @@ public final class SharePartition {
     this.window = new SharePartitionInFlightRecords(state.startOffset(), state.batches());
     this.stateWriteQueue =
         new SharePartitionStateWriteQueue(key, state.stateEpoch(), leaderEpoch, window, writer);
-    this.archiving = new PendingDeadLetterTracker(window);
+    this.deadLetters = new PendingDeadLetterTracker(window);
   }
 
   /**
@@ -156,7 +156,7 @@ public final class SharePartition {
     return window
         .between(Math.max(batch.firstOffset(), window.start()), batch.lastOffset())
         .stream()
-        .allMatch(run -> run.value().isAcquiredBy(memberId));
+        .allMatch(range -> range.value().isAcquiredBy(memberId));
   }
 
   private void apply(
@@ -172,18 +172,18 @@ public final class SharePartition {
       return;
     }
     if (currentConfig.deadLettersEnabled()) {
-      archiving.onAcknowledged(first, last, type == AcknowledgementBatch.REJECT);
+      deadLetters.onAcknowledged(first, last, type == AcknowledgementBatch.REJECT);
     }
-    for (OffsetRangeMap.Range<InFlightState> run : window.between(first, last)) {
+    for (OffsetRangeMap.Range<InFlightState> range : window.between(first, last)) {
       RecordState next =
           switch (type) {
             case AcknowledgementBatch.ACCEPT -> RecordState.ACKNOWLEDGED;
-            case AcknowledgementBatch.RELEASE -> stateAfterRelease(run.value(), currentConfig);
+            case AcknowledgementBatch.RELEASE -> stateAfterRelease(range.value(), currentConfig);
             // a gap has no record to send to the dead-letter topic
             case AcknowledgementBatch.GAP -> RecordState.ARCHIVED;
             default -> archiveState(currentConfig);
           };
-      stateBatches.add(startTransition(run, next));
+      stateBatches.add(startTransition(range, next));
     }
   }
 
@@ -206,27 +206,28 @@ public final class SharePartition {
    * is read and after each state write.
    */
   public List<DeadLetterOffsetRange> pollDeadLetters() {
-    return archiving.pollNew();
+    return deadLetters.pollNew();
   }
 
   /** Archives records whose dead-letter write has succeeded or has been abandoned. */
   public void onDeadLettersWritten(DeadLetterOffsetRange records, long nowMs) {
-    archiving.onFinished(records);
-    List<SharePartitionStateBatch> done = new ArrayList<>();
-    for (OffsetRangeMap.Range<InFlightState> run :
+    deadLetters.onFinished(records);
+    List<SharePartitionStateBatch> archived = new ArrayList<>();
+    for (OffsetRangeMap.Range<InFlightState> range :
         window.between(records.firstOffset(), records.lastOffset())) {
-      if (run.value().isArchiving()) {
-        done.add(startTransition(run, RecordState.ARCHIVED));
+      if (range.value().isArchiving()) {
+        archived.add(startTransition(range, RecordState.ARCHIVED));
       }
     }
-    stateWriteQueue.enqueueUnconditional(done);
+    stateWriteQueue.enqueueUnconditional(archived);
     stateWriteQueue.send(nowMs);
   }
 
   private SharePartitionStateBatch startTransition(
-      OffsetRangeMap.Range<InFlightState> run, RecordState next) {
-    window.update(run.first(), run.last(), before -> before.withPendingState(next));
-    return new SharePartitionStateBatch(run.first(), run.last(), next, run.value().deliveryCount());
+      OffsetRangeMap.Range<InFlightState> range, RecordState next) {
+    window.update(range.first(), range.last(), before -> before.withPendingState(next));
+    return new SharePartitionStateBatch(
+        range.first(), range.last(), next, range.value().deliveryCount());
   }
 
   /** Releases all records acquired by a member that has left. */
@@ -237,9 +238,9 @@ public final class SharePartition {
   private void releaseMatching(java.util.function.Predicate<InFlightState> filter, long nowMs) {
     SharePartitionConfig currentConfig = config.get();
     List<SharePartitionStateBatch> released = new ArrayList<>();
-    for (OffsetRangeMap.Range<InFlightState> run : List.copyOf(window.all())) {
-      if (filter.test(run.value())) {
-        released.add(startTransition(run, stateAfterRelease(run.value(), currentConfig)));
+    for (OffsetRangeMap.Range<InFlightState> range : List.copyOf(window.all())) {
+      if (filter.test(range.value())) {
+        released.add(startTransition(range, stateAfterRelease(range.value(), currentConfig)));
       }
     }
     stateWriteQueue.enqueueUnconditional(released);
@@ -278,7 +279,7 @@ public final class SharePartition {
   /** Returns whether no record is acquired and no state write or dead-letter write is pending. */
   public boolean isIdle() {
     return stateWriteQueue.isIdle()
-        && archiving.isIdle()
+        && deadLetters.isIdle()
         && window.earliestLockExpiryMs() == Long.MAX_VALUE;
   }
 

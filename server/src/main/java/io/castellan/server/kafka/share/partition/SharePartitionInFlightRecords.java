@@ -54,9 +54,9 @@ final class SharePartitionInFlightRecords {
 
   /** Returns the first available offset, or the end of the window if there is none. */
   long firstAvailable() {
-    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
-      if (run.value().isAvailable()) {
-        return run.first();
+    for (OffsetRangeMap.Range<InFlightState> range : states.all()) {
+      if (range.value().isAvailable()) {
+        return range.first();
       }
     }
     return end;
@@ -65,9 +65,9 @@ final class SharePartitionInFlightRecords {
   /** Returns the number of available records in the window. */
   long availableCount() {
     long count = 0;
-    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
-      if (run.value().isAvailable()) {
-        count += run.size();
+    for (OffsetRangeMap.Range<InFlightState> range : states.all()) {
+      if (range.value().isAvailable()) {
+        count += range.size();
       }
     }
     return count;
@@ -152,10 +152,10 @@ final class SharePartitionInFlightRecords {
    */
   int completeCount() {
     long count = 0;
-    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
-      RecordState next = run.value().pendingState();
-      if (next == null ? run.value().state().isFinal() : next.isFinal()) {
-        count += run.size();
+    for (OffsetRangeMap.Range<InFlightState> range : states.all()) {
+      RecordState next = range.value().pendingState();
+      if (next == null ? range.value().state().isFinal() : next.isFinal()) {
+        count += range.size();
       }
     }
     return (int) Math.min(count, Integer.MAX_VALUE);
@@ -166,9 +166,9 @@ final class SharePartitionInFlightRecords {
    */
   long earliestLockExpiryMs() {
     long first = Long.MAX_VALUE;
-    for (OffsetRangeMap.Range<InFlightState> run : states.all()) {
-      if (run.value().isAcquired()) {
-        first = Math.min(first, run.value().lockedUntilMs());
+    for (OffsetRangeMap.Range<InFlightState> range : states.all()) {
+      if (range.value().isAcquired()) {
+        first = Math.min(first, range.value().lockedUntilMs());
       }
     }
     return first;

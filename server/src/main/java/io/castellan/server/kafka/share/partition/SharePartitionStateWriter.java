@@ -6,5 +6,5 @@ package io.castellan.server.kafka.share.partition;
  */
 public interface SharePartitionStateWriter {
   /** Sends one write, without retries. */
-  void write(SharePartitionStateUpdate write);
+  void write(SharePartitionStateUpdate update);
 }

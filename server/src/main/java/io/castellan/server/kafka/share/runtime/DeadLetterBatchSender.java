@@ -50,21 +50,21 @@ public final class DeadLetterBatchSender {
   /**
    * Produces a batch to the dead-letter topic.
    *
-   * @param out the batch, which is released
-   * @param outcome receives the error text, or an empty string on success
+   * @param batch the batch, which is released
+   * @param callback receives the error text, or an empty string on success
    */
-  void send(TopicImage topic, int partitionIndex, ByteBuf out, Consumer<String> outcome) {
+  void send(TopicImage topic, int partitionIndex, ByteBuf batch, Consumer<String> callback) {
     HostedPartitionHandle hosted = partitions.find(topic.name(), partitionIndex);
     if (hosted != null && hosted.role().isLeader()) {
       hosted.append(
           new PartitionAppendRequest(
-              out,
+              batch,
               AppendOrigin.CLIENT,
               PartitionAppendRequest.ACKS_ALL,
               TIMEOUT_MS,
               result -> {
-                out.release();
-                outcome.accept(errorText(result.error()));
+                batch.release();
+                callback.accept(errorText(result.error()));
               }));
       return;
     }
@@ -72,8 +72,8 @@ public final class DeadLetterBatchSender {
     InterBrokerClient leader =
         partition == null ? null : clients.forBroker(cluster.get().broker(partition.leader()));
     if (leader == null) {
-      out.release();
-      outcome.accept("the partition has no leader");
+      batch.release();
+      callback.accept("the partition has no leader");
       return;
     }
     leader.send(
@@ -89,12 +89,12 @@ public final class DeadLetterBatchSender {
                     Uuid.ZERO,
                     List.of(
                         new Produce.Request.PartitionProduceData(
-                            partitionIndex, RecordsPayload.of(out)))))),
+                            partitionIndex, RecordsPayload.of(batch)))))),
         Produce.Response.class,
         new InterBrokerCallback<Produce.Response>() {
           @Override
           public void onResponse(Produce.Response response) {
-            outcome.accept(
+            callback.accept(
                 errorText(
                     ErrorCode.forCode(
                         response.responses().get(0).partitionResponses().get(0).errorCode())));
@@ -102,7 +102,7 @@ public final class DeadLetterBatchSender {
 
           @Override
           public void onFailure(String reason) {
-            outcome.accept(reason);
+            callback.accept(reason);
           }
         });
   }

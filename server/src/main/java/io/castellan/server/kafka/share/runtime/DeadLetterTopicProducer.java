@@ -164,17 +164,17 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
       // The buffer is unpooled, because the inter-broker client does not release it when a send
       // fails.
       ByteBuf out = Unpooled.buffer();
-      long after = batch.write(out, next, until, timer.clock().wallClockMs());
+      long nextOffset = batch.write(out, next, until, timer.clock().wallClockMs());
       sender.send(
           topic,
           key.partition() % topic.partitions().size(),
           out,
-          error -> run(task -> task.onSent(error, after)));
+          error -> run(task -> task.onSent(error, nextOffset)));
     }
 
-    private void onSent(String error, long after) {
+    private void onSent(String error, long nextOffset) {
       if (error.isEmpty()) {
-        next = after;
+        next = nextOffset;
         attempts = 0;
         writeNext();
       } else {

@@ -26,7 +26,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   private final CoordinatorRouter<ShareCoordinatorShard> shards;
   private final Supplier<ClusterImage> cluster;
   private final IntSupplier brokerId;
-  private final PerBrokerClientCache<RemoteShareCoordinatorClient> peers;
+  private final PerBrokerClientCache<RemoteShareCoordinatorClient> clients;
   private final Runnable createTopic;
 
   /**
@@ -34,19 +34,19 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
    *
    * @param shards the share coordinator shards on this broker
    * @param cluster supplies the current partition leaders
-   * @param peers the clients for other brokers
+   * @param clients the clients for other brokers
    * @param createTopic requests the creation of {@code __share_group_state} without blocking
    */
   public DefaultShareStatePersister(
       CoordinatorRouter<ShareCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       IntSupplier brokerId,
-      PerBrokerClientCache<RemoteShareCoordinatorClient> peers,
+      PerBrokerClientCache<RemoteShareCoordinatorClient> clients,
       Runnable createTopic) {
     this.shards = shards;
     this.cluster = cluster;
     this.brokerId = brokerId;
-    this.peers = peers;
+    this.clients = clients;
     this.createTopic = createTopic;
   }
 
@@ -71,11 +71,11 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     } else if (partition.leader() == brokerId.getAsInt()) {
       shards.submit(key.asCoordinatorKey(), local::run, onError);
     } else {
-      RemoteShareCoordinatorClient peer = peers.forBroker(image.broker(partition.leader()));
-      if (peer == null) {
+      RemoteShareCoordinatorClient client = clients.forBroker(image.broker(partition.leader()));
+      if (client == null) {
         onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
       } else {
-        remote.accept(peer);
+        remote.accept(client);
       }
     }
   }
@@ -95,16 +95,16 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     route(
         key,
         (shard, nowMs, out) -> shard.read(key, leaderEpoch, callback, nowMs, out),
-        peer -> peer.read(key, leaderEpoch, callback),
+        client -> client.read(key, leaderEpoch, callback),
         error -> callback.accept(error, null));
   }
 
   @Override
-  public void write(SharePartitionStateUpdate write, Consumer<ErrorCode> callback) {
+  public void write(SharePartitionStateUpdate update, Consumer<ErrorCode> callback) {
     route(
-        write.key(),
-        (shard, nowMs, out) -> shard.write(write, callback, nowMs, out),
-        peer -> peer.write(write, callback),
+        update.key(),
+        (shard, nowMs, out) -> shard.write(update, callback, nowMs, out),
+        client -> client.write(update, callback),
         callback);
   }
 
@@ -114,7 +114,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     route(
         key,
         (shard, nowMs, out) -> shard.initialize(key, stateEpoch, startOffset, callback, nowMs, out),
-        peer -> peer.initialize(key, stateEpoch, startOffset, callback),
+        client -> client.initialize(key, stateEpoch, startOffset, callback),
         callback);
   }
 
@@ -123,7 +123,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     route(
         key,
         (shard, nowMs, out) -> shard.delete(key, callback, nowMs, out),
-        peer -> peer.delete(key, callback),
+        client -> client.delete(key, callback),
         callback);
   }
 
@@ -134,7 +134,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
         key,
         (shard, nowMs, out) ->
             out.respond(error -> callback.accept(error, shard.summary(key)), ErrorCode.NONE),
-        peer -> peer.summary(key, callback),
+        client -> client.summary(key, callback),
         error -> callback.accept(error, SharePartitionStateSummary.NONE));
   }
 }

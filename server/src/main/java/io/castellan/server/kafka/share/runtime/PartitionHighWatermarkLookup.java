@@ -35,22 +35,22 @@ public final class PartitionHighWatermarkLookup {
 
   private final HostedPartitionRegistry partitions;
   private final Supplier<ClusterImage> cluster;
-  private final PerBrokerClientCache<InterBrokerClient> peers;
+  private final PerBrokerClientCache<InterBrokerClient> clients;
 
   /**
    * Creates a lookup.
    *
    * @param partitions the partitions hosted on this broker
    * @param cluster supplies the current partition leaders
-   * @param peers the connections to other brokers
+   * @param clients the connections to other brokers
    */
   public PartitionHighWatermarkLookup(
       HostedPartitionRegistry partitions,
       Supplier<ClusterImage> cluster,
-      PerBrokerClientCache<InterBrokerClient> peers) {
+      PerBrokerClientCache<InterBrokerClient> clients) {
     this.partitions = partitions;
     this.cluster = cluster;
-    this.peers = peers;
+    this.clients = clients;
   }
 
   /**
@@ -81,12 +81,12 @@ public final class PartitionHighWatermarkLookup {
         highWatermarks.put(partition, hosted.view().highWatermark());
         continue;
       }
-      PartitionImage known = image.partition(partition.topic(), partition.partition());
+      PartitionImage partitionImage = image.partition(partition.topic(), partition.partition());
       InterBrokerClient leader =
-          known == null ? null : peers.forBroker(image.broker(known.leader()));
+          partitionImage == null ? null : clients.forBroker(image.broker(partitionImage.leader()));
       if (leader != null) {
         remoteByLeader
-            .computeIfAbsent(leader, link -> new HashMap<>())
+            .computeIfAbsent(leader, client -> new HashMap<>())
             .computeIfAbsent(partition.topic(), topic -> new ArrayList<>())
             .add(new ListOffsets.Request.Partition(partition.partition(), -1, LATEST, 1));
       }
@@ -113,7 +113,8 @@ public final class PartitionHighWatermarkLookup {
       Runnable onComplete) {
     List<ListOffsets.Request.Topic> requestTopics = new ArrayList<>();
     topics.forEach(
-        (topic, numbers) -> requestTopics.add(new ListOffsets.Request.Topic(topic, numbers)));
+        (topic, requestPartitions) ->
+            requestTopics.add(new ListOffsets.Request.Topic(topic, requestPartitions)));
     leader.send(
         ApiKey.LIST_OFFSETS,
         VERSION,

@@ -30,11 +30,11 @@ import org.slf4j.LoggerFactory;
 public final class RemoteShareCoordinatorClient {
   private static final Logger log = LoggerFactory.getLogger(RemoteShareCoordinatorClient.class);
 
-  private final InterBrokerClient link;
+  private final InterBrokerClient client;
 
   /** Creates a client that uses the given connection. */
-  public RemoteShareCoordinatorClient(InterBrokerClient link) {
-    this.link = link;
+  public RemoteShareCoordinatorClient(InterBrokerClient client) {
+    this.client = client;
   }
 
   /** Sends a request for a single partition and extracts that partition's result. */
@@ -45,7 +45,7 @@ public final class RemoteShareCoordinatorClient {
       Function<R, @Nullable P> partitionOf,
       Consumer<P> onPartition,
       Consumer<ErrorCode> onError) {
-    link.send(
+    client.send(
         api,
         api.maxVersion(),
         request,
@@ -114,8 +114,8 @@ public final class RemoteShareCoordinatorClient {
   }
 
   /** Sends WriteShareGroupState; see {@link ShareStatePersister#write}. */
-  void write(SharePartitionStateUpdate write, Consumer<ErrorCode> callback) {
-    SharePartitionKey key = write.key();
+  void write(SharePartitionStateUpdate update, Consumer<ErrorCode> callback) {
+    SharePartitionKey key = update.key();
     send(
         ApiKey.WRITE_SHARE_GROUP_STATE,
         new WriteShareGroupState.Request(
@@ -126,11 +126,11 @@ public final class RemoteShareCoordinatorClient {
                     List.of(
                         new WriteShareGroupState.Request.PartitionData(
                             key.partition(),
-                            write.stateEpoch(),
-                            write.leaderEpoch(),
-                            write.startOffset(),
-                            write.deliveryCompleteCount(),
-                            write.batches().stream()
+                            update.stateEpoch(),
+                            update.leaderEpoch(),
+                            update.startOffset(),
+                            update.deliveryCompleteCount(),
+                            update.batches().stream()
                                 .map(
                                     batch ->
                                         new WriteShareGroupState.Request.StateBatch(

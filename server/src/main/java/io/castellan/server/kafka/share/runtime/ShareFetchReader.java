@@ -27,25 +27,25 @@ final class ShareFetchReader {
 
   private ShareFetchReader() {}
 
-  static FetchIsolation isolation(SharePartitionConfig settings) {
-    return settings.readCommitted() ? FetchIsolation.TXN_COMMITTED : FetchIsolation.HIGH_WATERMARK;
+  static FetchIsolation isolation(SharePartitionConfig config) {
+    return config.readCommitted() ? FetchIsolation.TXN_COMMITTED : FetchIsolation.HIGH_WATERMARK;
   }
 
   /**
    * Returns the start offset of a new share partition, according to the auto offset reset config.
    */
-  static long initialStartOffset(LogView view, SharePartitionConfig settings, long wallClockMs) {
-    SharePartitionConfig.AutoOffsetReset reset = settings.autoOffsetReset();
+  static long initialStartOffset(LogView view, SharePartitionConfig config, long wallClockMs) {
+    SharePartitionConfig.AutoOffsetReset reset = config.autoOffsetReset();
     if (reset instanceof SharePartitionConfig.AutoOffsetReset.Earliest) {
       return view.logStartOffset();
     }
-    if (reset instanceof SharePartitionConfig.AutoOffsetReset.ByDuration since) {
-      TimestampAndOffset found = view.offsetForTimestamp(wallClockMs - since.age().toMillis());
+    if (reset instanceof SharePartitionConfig.AutoOffsetReset.ByDuration byDuration) {
+      TimestampAndOffset found = view.offsetForTimestamp(wallClockMs - byDuration.age().toMillis());
       if (found != null) {
         return found.offset();
       }
     }
-    return view.maxReadOffset(isolation(settings));
+    return view.maxReadOffset(isolation(config));
   }
 
   /**
@@ -53,18 +53,18 @@ final class ShareFetchReader {
    * them. Returns {@code wantedBytes} if waiting for appends would not help.
    */
   static int readyBytes(
-      SharePartition sharePartition, LogView view, SharePartitionConfig settings, int wantedBytes) {
+      SharePartition sharePartition, LogView view, SharePartitionConfig config, int wantedBytes) {
     sharePartition.onLogStartOffset(view.logStartOffset());
     if (!sharePartition.canAcquire()) {
       return wantedBytes;
     }
     LogReadResult read =
-        view.read(sharePartition.fetchOffset(), wantedBytes, isolation(settings), true);
+        view.read(sharePartition.fetchOffset(), wantedBytes, isolation(config), true);
     LogSegmentSlice slice = read.slice();
     if (slice == null) {
       return read.error() == ErrorCode.NONE ? 0 : wantedBytes;
     }
-    int ready = slice.hasLaterSegment(isolation(settings)) ? wantedBytes : slice.sizeInBytes();
+    int ready = slice.hasLaterSegment(isolation(config)) ? wantedBytes : slice.sizeInBytes();
     slice.release();
     return ready;
   }
@@ -73,14 +73,14 @@ final class ShareFetchReader {
   static SharePartitionFetchResult read(
       SharePartition sharePartition,
       LogView view,
-      SharePartitionConfig settings,
+      SharePartitionConfig config,
       ShareFetchAcquireParams request,
       int maxBytes,
       long nowMs) {
     sharePartition.onLogStartOffset(view.logStartOffset());
     for (int reads = 0; reads < MAX_READS && sharePartition.canAcquire(); reads++) {
       long offset = sharePartition.fetchOffset();
-      LogReadResult read = view.read(offset, maxBytes, isolation(settings), true);
+      LogReadResult read = view.read(offset, maxBytes, isolation(config), true);
       LogSegmentSlice slice = read.slice();
       if (slice == null) {
         // An offset beyond the log end means that the log lost records; wait until it grows back.
@@ -92,14 +92,14 @@ final class ShareFetchReader {
         List<LogSliceBatchHeader> batches = slice.batches(offset + request.maxRecords());
         List<AcquiredRecords> acquired =
             sharePartition.acquire(
-                request, offset, markSkippedBatches(batches, view, settings, offset, slice), nowMs);
+                request, offset, markSkippedBatches(batches, view, config, offset, slice), nowMs);
         if (!acquired.isEmpty()) {
           sliceHandedOff = true;
           return new SharePartitionFetchResult(
               ErrorCode.NONE,
               trimToAcquired(slice, batches, acquired),
               acquired,
-              settings.lockDurationMs());
+              config.lockDurationMs());
         }
       } finally {
         if (!sliceHandedOff) {
@@ -117,11 +117,10 @@ final class ShareFetchReader {
   private static List<ShareFetchBatchRange> markSkippedBatches(
       List<LogSliceBatchHeader> batches,
       LogView view,
-      SharePartitionConfig settings,
+      SharePartitionConfig config,
       long offset,
       LogSegmentSlice slice) {
-    List<AbortedTxn> aborted =
-        settings.readCommitted() ? view.abortedTxns(offset, slice) : List.of();
+    List<AbortedTxn> aborted = config.readCommitted() ? view.abortedTxns(offset, slice) : List.of();
     List<ShareFetchBatchRange> fetched = new ArrayList<>(batches.size());
     for (LogSliceBatchHeader batch : batches) {
       boolean skipped =

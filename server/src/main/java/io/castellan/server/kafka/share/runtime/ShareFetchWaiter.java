@@ -18,9 +18,9 @@ public final class ShareFetchWaiter {
 
   /** Runs the callback, unless the waiter was already woken or cancelled. */
   public void wake() {
-    Runnable woken = whenWoken.getAndSet(null);
-    if (woken != null) {
-      woken.run();
+    Runnable callback = whenWoken.getAndSet(null);
+    if (callback != null) {
+      callback.run();
     }
   }
 

@@ -83,7 +83,7 @@ public final class ShareGroupStateTopicPruner {
                 },
                 nowMs,
                 out),
-        onError -> {});
+        ignoredError -> {});
   }
 
   private void delete(HostedPartitionHandle partition, int partitionIndex, long until) {

@@ -43,7 +43,7 @@ final class SharePartitionHolder {
   private final Lane lane;
   private final ShareStatePersister persister;
   private final DeadLetterWriter deadLetters;
-  private final Supplier<SharePartitionConfig> settings;
+  private final Supplier<SharePartitionConfig> config;
   private final Consumer<SharePartitionHolder> onUnused;
   private final List<QueuedTask> waiting = new ArrayList<>();
   private final ArrayDeque<ShareFetchWaiter> fetchWaiters = new ArrayDeque<>();
@@ -67,7 +67,7 @@ final class SharePartitionHolder {
     void run(
         SharePartition sharePartition,
         HostedPartitionHandle partition,
-        SharePartitionConfig settings,
+        SharePartitionConfig config,
         long nowMs);
   }
 
@@ -83,13 +83,13 @@ final class SharePartitionHolder {
       Lane lane,
       ShareStatePersister persister,
       DeadLetterWriter deadLetters,
-      Supplier<SharePartitionConfig> settings,
+      Supplier<SharePartitionConfig> config,
       Consumer<SharePartitionHolder> onUnused) {
     this.key = key;
     this.lane = lane;
     this.persister = persister;
     this.deadLetters = deadLetters;
-    this.settings = settings;
+    this.config = config;
     this.onUnused = onUnused;
   }
 
@@ -102,23 +102,23 @@ final class SharePartitionHolder {
    *
    * @param onError called instead if the task cannot run
    */
-  void run(HostedPartitionHandle proxy, Task task, Consumer<ErrorCode> onError) {
+  void run(HostedPartitionHandle handle, Task task, Consumer<ErrorCode> onError) {
     lastUsedMs = now();
     evictionRequested = false;
-    PartitionRole role = proxy.role();
-    if (sharePartition != null && !stillLeads(proxy, role, sharePartition)) {
+    PartitionRole role = handle.role();
+    if (sharePartition != null && !stillLeads(handle, role, sharePartition)) {
       unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
     if (!role.isLeader()) {
       onError.accept(role.error());
       removeIfUnused();
     } else if (sharePartition != null) {
-      task.run(sharePartition, proxy, settings.get(), now());
+      task.run(sharePartition, handle, config.get(), now());
       scheduleTimer();
     } else {
       waiting.add(new QueuedTask(task, onError));
       if (!loading) {
-        load(proxy, role.leaderEpoch());
+        load(handle, role.leaderEpoch());
       }
     }
   }
@@ -131,8 +131,8 @@ final class SharePartitionHolder {
    * leader.
    */
   private boolean stillLeads(
-      HostedPartitionHandle proxy, PartitionRole role, SharePartition current) {
-    if (!role.isLeader() || !proxy.equals(partition) || current.isFenced()) {
+      HostedPartitionHandle handle, PartitionRole role, SharePartition current) {
+    if (!role.isLeader() || !handle.equals(partition) || current.isFenced()) {
       return false;
     }
     if (role.leaderEpoch() == leaderEpoch + 1) {
@@ -144,84 +144,84 @@ final class SharePartitionHolder {
   /** Runs a task only if the share partition is loaded. */
   void runIfLoaded(Task task) {
     if (sharePartition != null && partition != null) {
-      task.run(sharePartition, partition, settings.get(), now());
+      task.run(sharePartition, partition, config.get(), now());
       scheduleTimer();
     }
   }
 
-  private void load(HostedPartitionHandle proxy, int epoch) {
+  private void load(HostedPartitionHandle handle, int epoch) {
     loading = true;
     persister.read(
-        key, epoch, (error, state) -> lane.execute(() -> onRead(proxy, epoch, error, state)));
+        key, epoch, (error, state) -> lane.execute(() -> onRead(handle, epoch, error, state)));
   }
 
   private void onRead(
-      HostedPartitionHandle proxy,
+      HostedPartitionHandle handle,
       int epoch,
       ErrorCode error,
       @Nullable PersistedSharePartitionState state) {
     loading = false;
-    List<QueuedTask> all = List.copyOf(waiting);
+    List<QueuedTask> queuedTasks = List.copyOf(waiting);
     waiting.clear();
     if (state == null) {
       log.debug(
           "Failed to read share partition state from the share coordinator key={} error={}",
           key,
           error);
-      reject(all, error);
+      reject(queuedTasks, error);
       return;
     }
     boolean needsStartOffset = state.startOffset() == PersistedSharePartitionState.NO_OFFSET;
     PersistedSharePartitionState initialState;
     try {
-      initialState = needsStartOffset ? state.withStartOffset(initialStartOffset(proxy)) : state;
+      initialState = needsStartOffset ? state.withStartOffset(initialStartOffset(handle)) : state;
     } catch (StorageException e) {
       log.error(
           "Failed to read the log to determine the start offset of a share partition"
               + " sharePartition={}",
           key,
           e);
-      reject(all, ErrorCode.KAFKA_STORAGE_ERROR);
+      reject(queuedTasks, ErrorCode.KAFKA_STORAGE_ERROR);
       return;
     }
     SharePartition[] self = new SharePartition[1];
     SharePartition fresh =
         new SharePartition(
             key,
-            settings,
+            config,
             epoch,
             initialState,
             write ->
                 persister.write(write, outcome -> lane.execute(() -> onWritten(self[0], outcome))));
     self[0] = fresh;
     sharePartition = fresh;
-    partition = proxy;
+    partition = handle;
     leaderEpoch = epoch;
     if (needsStartOffset) {
       fresh.persistStartOffset(now());
     }
     log.debug(
         "Loaded share partition state key={} startOffset={}", key, initialState.startOffset());
-    writeDeadLetters(fresh, proxy);
-    all.forEach(queued -> run(proxy, queued.task, queued.onError));
+    writeDeadLetters(fresh, handle);
+    queuedTasks.forEach(queued -> run(handle, queued.task, queued.onError));
   }
 
-  private long initialStartOffset(HostedPartitionHandle proxy) {
+  private long initialStartOffset(HostedPartitionHandle handle) {
     return ShareFetchReader.initialStartOffset(
-        proxy.view(), settings.get(), lane.clock().wallClockMs());
+        handle.view(), config.get(), lane.clock().wallClockMs());
   }
 
-  private void reject(List<QueuedTask> all, ErrorCode error) {
-    all.forEach(queued -> queued.onError.accept(error));
+  private void reject(List<QueuedTask> queuedTasks, ErrorCode error) {
+    queuedTasks.forEach(queued -> queued.onError.accept(error));
     removeIfUnused();
   }
 
-  private void onWritten(SharePartition writer, ErrorCode error) {
-    if (!writer.equals(sharePartition)) {
+  private void onWritten(SharePartition origin, ErrorCode error) {
+    if (!origin.equals(sharePartition)) {
       return; // the share partition was unloaded in the meantime
     }
-    boolean completed = writer.onWritten(error, now());
-    if (writer.isFenced()) {
+    boolean completed = origin.onWritten(error, now());
+    if (origin.isFenced()) {
       log.info(
           "Share partition was fenced by the share coordinator and will be reloaded"
               + " sharePartition={} error={}",
@@ -231,10 +231,10 @@ final class SharePartitionHolder {
     } else if (completed) {
       HostedPartitionHandle source = partition;
       if (source != null) {
-        writeDeadLetters(writer, source);
+        writeDeadLetters(origin, source);
       }
       if (!fetchWaiters.isEmpty()) {
-        wakeForRecords(writer, RECHECK_DELAY_MS);
+        wakeForRecords(origin, RECHECK_DELAY_MS);
       }
     }
     if (evictionRequested) {
@@ -243,16 +243,16 @@ final class SharePartitionHolder {
     scheduleTimer();
   }
 
-  private void writeDeadLetters(SharePartition from, HostedPartitionHandle source) {
-    for (DeadLetterOffsetRange records : from.pollDeadLetters()) {
+  private void writeDeadLetters(SharePartition origin, HostedPartitionHandle source) {
+    for (DeadLetterOffsetRange records : origin.pollDeadLetters()) {
       deadLetters.write(
-          key, source, records, () -> lane.execute(() -> onDeadLettersWritten(from, records)));
+          key, source, records, () -> lane.execute(() -> onDeadLettersWritten(origin, records)));
     }
   }
 
-  private void onDeadLettersWritten(SharePartition from, DeadLetterOffsetRange records) {
-    if (from.equals(sharePartition)) {
-      from.onDeadLettersWritten(records, now());
+  private void onDeadLettersWritten(SharePartition origin, DeadLetterOffsetRange records) {
+    if (origin.equals(sharePartition)) {
+      origin.onDeadLettersWritten(records, now());
       scheduleTimer();
     }
   }
@@ -289,7 +289,7 @@ final class SharePartitionHolder {
     }
     long remaining =
         current.availableRecords(
-            source.view().maxReadOffset(ShareFetchReader.isolation(settings.get())));
+            source.view().maxReadOffset(ShareFetchReader.isolation(config.get())));
     boolean wokeAny = false;
     while (remaining > 0 && !fetchWaiters.isEmpty()) {
       ShareFetchWaiter first = fetchWaiters.remove();
@@ -305,17 +305,17 @@ final class SharePartitionHolder {
     }
   }
 
-  private void recheck(SharePartition before, long recheckDelayMs) {
+  private void recheck(SharePartition expected, long recheckDelayMs) {
     recheckScheduled = false;
-    if (before.equals(sharePartition)) {
-      wakeForRecords(before, recheckDelayMs);
+    if (expected.equals(sharePartition)) {
+      wakeForRecords(expected, recheckDelayMs);
     }
   }
 
   private void wakeAll() {
-    List<ShareFetchWaiter> all = List.copyOf(fetchWaiters);
+    List<ShareFetchWaiter> waiters = List.copyOf(fetchWaiters);
     fetchWaiters.clear();
-    all.forEach(ShareFetchWaiter::wake);
+    waiters.forEach(ShareFetchWaiter::wake);
   }
 
   private void unload(ErrorCode error) {
@@ -368,11 +368,11 @@ final class SharePartitionHolder {
     timer = null;
     timerDeadlineMs = Long.MAX_VALUE;
     SharePartition current = sharePartition;
-    HostedPartitionHandle proxy = partition;
-    if (current == null || proxy == null) {
+    HostedPartitionHandle handle = partition;
+    if (current == null || handle == null) {
       return;
     }
-    if (!stillLeads(proxy, proxy.role(), current)) {
+    if (!stillLeads(handle, handle.role(), current)) {
       unload(ErrorCode.NOT_LEADER_OR_FOLLOWER);
       return;
     }

@@ -29,7 +29,7 @@ public final class SharePartitionManager implements AutoCloseable {
   private final LaneGroup lanes;
   private final ShareStatePersister persister;
   private final DeadLetterWriter deadLetters;
-  private final Function<String, SharePartitionConfig> settings;
+  private final Function<String, SharePartitionConfig> configsByGroup;
 
   /** The share partition holders. Each is looked up, created and removed only on its own lane. */
   private final Map<SharePartitionKey, SharePartitionHolder> holders = new ConcurrentHashMap<>();
@@ -41,17 +41,17 @@ public final class SharePartitionManager implements AutoCloseable {
    *
    * @param lanes unstarted lanes, which are started on first use and closed with this manager
    * @param persister reads and writes share partition state
-   * @param settings looks up a group's current config by group id
+   * @param configsByGroup looks up a group's current config by group id
    */
   public SharePartitionManager(
       LaneGroup lanes,
       ShareStatePersister persister,
       DeadLetterWriter deadLetters,
-      Function<String, SharePartitionConfig> settings) {
+      Function<String, SharePartitionConfig> configsByGroup) {
     this.lanes = lanes;
     this.persister = persister;
     this.deadLetters = deadLetters;
-    this.settings = settings;
+    this.configsByGroup = configsByGroup;
   }
 
   private interface HolderAction {
@@ -78,8 +78,8 @@ public final class SharePartitionManager implements AutoCloseable {
                             lane,
                             persister,
                             deadLetters,
-                            () -> settings.apply(key.groupId()),
-                            unused -> holders.remove(key, unused)))));
+                            () -> configsByGroup.apply(key.groupId()),
+                            holder -> holders.remove(key, holder)))));
   }
 
   /**
@@ -102,16 +102,16 @@ public final class SharePartitionManager implements AutoCloseable {
         holder ->
             holder.run(
                 partition,
-                (sharePartition, proxy, config, nowMs) -> {
+                (sharePartition, handle, config, nowMs) -> {
                   SharePartitionFetchResult result;
                   try {
                     result =
                         ShareFetchReader.read(
-                            sharePartition, proxy.view(), config, request, maxBytes, nowMs);
+                            sharePartition, handle.view(), config, request, maxBytes, nowMs);
                   } catch (StorageException e) {
                     log.error(
                         "Failed to read the log for a share fetch partition={}",
-                        proxy.topicPartition(),
+                        handle.topicPartition(),
                         e);
                     result = SharePartitionFetchResult.empty(ErrorCode.KAFKA_STORAGE_ERROR);
                   }
@@ -134,12 +134,12 @@ public final class SharePartitionManager implements AutoCloseable {
         holder ->
             holder.run(
                 partition,
-                (sharePartition, proxy, config, nowMs) -> {
+                (sharePartition, handle, config, nowMs) -> {
                   int bytes;
                   try {
                     bytes =
                         ShareFetchReader.readyBytes(
-                            sharePartition, proxy.view(), config, wantedBytes);
+                            sharePartition, handle.view(), config, wantedBytes);
                   } catch (StorageException loggedByFetch) {
                     bytes = wantedBytes;
                   }
@@ -175,7 +175,7 @@ public final class SharePartitionManager implements AutoCloseable {
         holder ->
             holder.run(
                 partition,
-                (sharePartition, proxy, config, nowMs) ->
+                (sharePartition, handle, config, nowMs) ->
                     sharePartition.acknowledge(memberId, batches, callback, nowMs),
                 error -> callback.accept(toAcknowledgeError(error))));
   }
@@ -201,7 +201,7 @@ public final class SharePartitionManager implements AutoCloseable {
               SharePartitionHolder holder = holders.get(key);
               if (holder != null) {
                 holder.runIfLoaded(
-                    (sharePartition, proxy, config, nowMs) ->
+                    (sharePartition, handle, config, nowMs) ->
                         sharePartition.release(memberId, nowMs));
               }
             });
@@ -224,8 +224,8 @@ public final class SharePartitionManager implements AutoCloseable {
   }
 
   /** Returns a group's current config. */
-  public SharePartitionConfig settings(String groupId) {
-    return settings.apply(groupId);
+  public SharePartitionConfig config(String groupId) {
+    return configsByGroup.apply(groupId);
   }
 
   @Override

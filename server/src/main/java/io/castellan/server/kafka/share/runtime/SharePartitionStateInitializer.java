@@ -110,11 +110,11 @@ public final class SharePartitionStateInitializer implements ShareGroupStateClie
       SharePartitionKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> callback) {
     persister.delete(
         key,
-        deleted -> {
-          if (deleted == ErrorCode.NONE) {
+        error -> {
+          if (error == ErrorCode.NONE) {
             persister.initialize(key, stateEpoch, startOffset, callback);
           } else {
-            callback.accept(deleted);
+            callback.accept(error);
           }
         });
   }

@@ -24,7 +24,7 @@ public interface ShareStatePersister {
       BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback);
 
   /** Writes state changes; see {@link ShareCoordinatorShard#write}. */
-  void write(SharePartitionStateUpdate write, Consumer<ErrorCode> callback);
+  void write(SharePartitionStateUpdate update, Consumer<ErrorCode> callback);
 
   /** Initializes a share partition; see {@link ShareCoordinatorShard#initialize}. */
   void initialize(

@@ -47,16 +47,16 @@ final class DeferredTxnCoordinatorRequests {
   /** Defers a request, or fails it if its deadline has passed or too many are waiting. */
   void defer(
       TransactionalIdCoordinatorState entry,
-      DeferredRequest waiting,
+      DeferredRequest request,
       long nowMs,
       CoordinatorEffects out) {
-    if (waiting.deadlineMs <= nowMs || entry.waiting.size() >= MAX_PER_ID) {
-      out.respond(waiting.onError, ErrorCode.CONCURRENT_TRANSACTIONS);
+    if (request.deadlineMs <= nowMs || entry.waiting.size() >= MAX_PER_ID) {
+      out.respond(request.onError, ErrorCode.CONCURRENT_TRANSACTIONS);
       return;
     }
-    entry.waiting.add(waiting);
+    entry.waiting.add(request);
     entriesWithWaiters.add(entry);
-    wakeAtMs = Math.min(wakeAtMs, waiting.deadlineMs);
+    wakeAtMs = Math.min(wakeAtMs, request.deadlineMs);
   }
 
   /** Retries the deferred requests of a transactional id whose state has changed. */
@@ -67,7 +67,7 @@ final class DeferredTxnCoordinatorRequests {
     List<DeferredRequest> all = List.copyOf(entry.waiting);
     entry.waiting.clear();
     entriesWithWaiters.remove(entry);
-    all.forEach(waiting -> waiting.request.run(waiting.deadlineMs, nowMs, out));
+    all.forEach(deferred -> deferred.request.run(deferred.deadlineMs, nowMs, out));
   }
 
   long wakeAtMs() {

@@ -85,7 +85,8 @@ final class InitProducerIdProcessor {
         entry,
         new DeferredTxnCoordinatorRequests.DeferredRequest(
             deadlineMs,
-            (until, later, next) -> init(request, callback, until, later, next),
+            (retryDeadlineMs, laterMs, next) ->
+                init(request, callback, retryDeadlineMs, laterMs, next),
             error -> callback.accept(ProducerIdAndEpochResult.forError(error))),
         nowMs,
         out);
@@ -108,11 +109,11 @@ final class InitProducerIdProcessor {
     entry.write(
         first,
         out,
-        (error, laterMs, later) -> {
+        (error, laterMs, next) -> {
           if (error != ErrorCode.NONE) {
             entries.remove(entry.id, entry);
           }
-          later.respond(callback, resultOf(error, first));
+          next.respond(callback, resultOf(error, first));
         });
   }
 

@@ -37,12 +37,12 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    *     transaction.version} enables
    */
   public TransactionCoordinatorShard(
-      TxnCoordinatorOptions settings, TxnMarkerWriter markerWriter, BooleanSupplier useV1Records) {
+      TxnCoordinatorOptions options, TxnMarkerWriter markerWriter, BooleanSupplier useV1Records) {
     this.useV1Records = useV1Records;
     this.endTxnProcessor = new EndTxnProcessor(markerWriter);
     this.initProcessor =
         new InitProducerIdProcessor(entries, endTxnProcessor, waiters, this::newEntry);
-    this.expiration = new TxnExpirationManager(entries, endTxnProcessor, settings);
+    this.expiration = new TxnExpirationManager(entries, endTxnProcessor, options);
   }
 
   private TransactionalIdCoordinatorState newEntry(String id) {
@@ -99,8 +99,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       out.respond(callback, rejection);
     } else if (entry.writing || current.state().isPrepared()) {
       DeferredTxnCoordinatorRequests.RetriableRequest retry =
-          (until, later, next) ->
-              add(producer, partitions, bumpsEpoch, callback, until, later, next);
+          (retryDeadlineMs, laterMs, next) ->
+              add(producer, partitions, bumpsEpoch, callback, retryDeadlineMs, laterMs, next);
       waiters.defer(
           entry,
           new DeferredTxnCoordinatorRequests.DeferredRequest(deadlineMs, retry, callback),

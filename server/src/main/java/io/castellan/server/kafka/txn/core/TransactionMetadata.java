@@ -96,11 +96,11 @@ public record TransactionMetadata(
    * @param spareProducerId the next producer id, used if the epoch is exhausted
    */
   TransactionMetadata prepareEndWithEpochBump(boolean committed, long spareProducerId, long nowMs) {
-    ProducerEpochBumpState next =
+    ProducerEpochBumpState nextEpochBump =
         isEpochExhausted(epoch)
             ? ProducerEpochBumpState.withNextProducerId(spareProducerId)
             : ProducerEpochBumpState.BUMP;
-    return prepareEnd(committed, (short) (epoch + 1), next, nowMs);
+    return prepareEnd(committed, (short) (epoch + 1), nextEpochBump, nowMs);
   }
 
   /**
@@ -121,7 +121,7 @@ public record TransactionMetadata(
   }
 
   private TransactionMetadata prepareEnd(
-      boolean committed, short markerEpoch, ProducerEpochBumpState next, long nowMs) {
+      boolean committed, short markerEpoch, ProducerEpochBumpState nextEpochBump, long nowMs) {
     return transitionTo(
         committed ? KafkaTransactionState.PREPARE_COMMIT : KafkaTransactionState.PREPARE_ABORT,
         producerId,
@@ -129,7 +129,7 @@ public record TransactionMetadata(
         partitions,
         state == KafkaTransactionState.ONGOING ? startMs : nowMs,
         nowMs,
-        next);
+        nextEpochBump);
   }
 
   /** Returns the completed state, once all markers are written. */
@@ -155,7 +155,7 @@ public record TransactionMetadata(
       Set<TopicPartition> nextPartitions,
       long nextStartMs,
       long nowMs,
-      ProducerEpochBumpState next) {
+      ProducerEpochBumpState nextEpochBump) {
     return new TransactionMetadata(
         id,
         nextProducerId,
@@ -165,7 +165,7 @@ public record TransactionMetadata(
         nextPartitions,
         nextStartMs,
         nowMs,
-        next);
+        nextEpochBump);
   }
 
   /**

@@ -81,13 +81,13 @@ final class TransactionalIdCoordinatorState {
     writing = true;
     out.append(
         List.of(TransactionStateRecordSerde.of(next, useV1Records.getAsBoolean())),
-        (error, nowMs, later) -> {
+        (error, nowMs, effects) -> {
           writing = false;
           if (error == ErrorCode.NONE) {
             current = next;
           }
-          callback.onWritten(toCoordinatorError(error), nowMs, later);
-          waiters.onChange(this, nowMs, later);
+          callback.onWritten(toCoordinatorError(error), nowMs, effects);
+          waiters.onChange(this, nowMs, effects);
         });
   }
 

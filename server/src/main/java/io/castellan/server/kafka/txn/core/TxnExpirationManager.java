@@ -21,17 +21,17 @@ final class TxnExpirationManager {
 
   private final Map<String, TransactionalIdCoordinatorState> entries;
   private final EndTxnProcessor endTxnProcessor;
-  private final TxnCoordinatorOptions settings;
+  private final TxnCoordinatorOptions options;
   private long timeoutCheckAtMs = Long.MAX_VALUE;
   private long expiryCheckAtMs = Long.MAX_VALUE;
 
   TxnExpirationManager(
       Map<String, TransactionalIdCoordinatorState> entries,
       EndTxnProcessor endTxnProcessor,
-      TxnCoordinatorOptions settings) {
+      TxnCoordinatorOptions options) {
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
-    this.settings = settings;
+    this.options = options;
   }
 
   /**
@@ -41,10 +41,10 @@ final class TxnExpirationManager {
   void scheduleChecks(long nowMs) {
     if (!entries.isEmpty()) {
       if (timeoutCheckAtMs == Long.MAX_VALUE) {
-        timeoutCheckAtMs = nowMs + settings.timeoutCheckMs();
+        timeoutCheckAtMs = nowMs + options.timeoutCheckMs();
       }
       if (expiryCheckAtMs == Long.MAX_VALUE) {
-        expiryCheckAtMs = nowMs + settings.expiryCheckMs();
+        expiryCheckAtMs = nowMs + options.expiryCheckMs();
       }
     }
   }
@@ -84,7 +84,7 @@ final class TxnExpirationManager {
       }
     }
     if (anyOpen) {
-      timeoutCheckAtMs = nowMs + settings.timeoutCheckMs();
+      timeoutCheckAtMs = nowMs + options.timeoutCheckMs();
     }
   }
 
@@ -111,7 +111,7 @@ final class TxnExpirationManager {
   private boolean isExpired(TransactionMetadata transaction, long nowMs) {
     return switch (transaction.state()) {
       case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT ->
-          transaction.updatedMs() <= nowMs - settings.idExpirationMs();
+          transaction.updatedMs() <= nowMs - options.idExpirationMs();
       case ONGOING, PREPARE_COMMIT, PREPARE_ABORT, DEAD, PREPARE_EPOCH_FENCE -> false;
     };
   }
@@ -137,7 +137,7 @@ final class TxnExpirationManager {
                 "Deleted transactional ids that were unused for transactional.id.expiration.ms"
                     + " count={} expirationMs={} ids={}",
                 expired.size(),
-                settings.idExpirationMs(),
+                options.idExpirationMs(),
                 expired.stream().map(entry -> entry.id).toList());
           }
         });

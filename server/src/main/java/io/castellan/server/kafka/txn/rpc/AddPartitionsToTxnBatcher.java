@@ -61,13 +61,13 @@ final class AddPartitionsToTxnBatcher {
     AtomicBoolean isFirst = new AtomicBoolean();
     waiting.compute(
         key,
-        (same, others) -> {
-          if (others == null) {
+        (same, queued) -> {
+          if (queued == null) {
             isFirst.set(true);
             return new ArrayList<>();
           }
-          others.add(request);
-          return others;
+          queued.add(request);
+          return queued;
         });
     if (isFirst.get()) {
       submit(key, List.of(request));
@@ -79,7 +79,7 @@ final class AddPartitionsToTxnBatcher {
         key,
         requests.stream().map(PendingRequest::partition).toList(),
         results -> {
-          requests.forEach(each -> each.callback.accept(results.apply(each.partition)));
+          requests.forEach(request -> request.callback.accept(results.apply(request.partition)));
           sendNext(key);
         });
   }

@@ -25,7 +25,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   private final CoordinatorRouter<TransactionCoordinatorShard> shards;
   private final Supplier<ClusterImage> cluster;
   private final IntSupplier brokerId;
-  private final PerBrokerClientCache<AddPartitionsToTxnChannel> peers;
+  private final PerBrokerClientCache<AddPartitionsToTxnChannel> channels;
   private final TxnPartitionVerificationMetrics metrics;
   private final AddPartitionsToTxnBatcher batcher = new AddPartitionsToTxnBatcher(this::send);
 
@@ -34,19 +34,19 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
    *
    * @param shards the transaction coordinator shards on this broker
    * @param cluster supplies the current partition leaders
-   * @param peers the clients for other brokers
+   * @param channels the clients for other brokers
    * @param metrics records request latencies and failures
    */
   public AddPartitionsToTxnManager(
       CoordinatorRouter<TransactionCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       IntSupplier brokerId,
-      PerBrokerClientCache<AddPartitionsToTxnChannel> peers,
+      PerBrokerClientCache<AddPartitionsToTxnChannel> channels,
       TxnPartitionVerificationMetrics metrics) {
     this.shards = shards;
     this.cluster = cluster;
     this.brokerId = brokerId;
-    this.peers = peers;
+    this.channels = channels;
     this.metrics = metrics;
   }
 
@@ -98,11 +98,12 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
           },
           completeAll);
     } else {
-      AddPartitionsToTxnChannel peer = peers.forBroker(image.broker(coordinatorPartition.leader()));
-      if (peer == null) {
+      AddPartitionsToTxnChannel channel =
+          channels.forBroker(image.broker(coordinatorPartition.leader()));
+      if (channel == null) {
         callback.accept(partition -> ErrorCode.COORDINATOR_NOT_AVAILABLE);
       } else {
-        peer.submit(key, partitions, callback);
+        channel.submit(key, partitions, callback);
       }
     }
   }

@@ -25,7 +25,7 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
   private final HostedPartitionRegistry partitions;
   private final Supplier<ClusterImage> cluster;
   private final TxnMarkerAppender appender;
-  private final PerBrokerClientCache<TxnMarkerChannel> peers;
+  private final PerBrokerClientCache<TxnMarkerChannel> channels;
   private final BiConsumer<TxnMarkers, Map<TopicPartition, TxnMarkerOutcome>> whenDone;
 
   /**
@@ -34,19 +34,19 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
    * @param partitions the partitions hosted on this broker
    * @param cluster supplies the current partition leaders
    * @param appender writes to partitions led by this broker
-   * @param peers the clients for other leaders
+   * @param channels the clients for other leaders
    * @param whenDone receives the outcome for each partition, on any thread
    */
   public TxnMarkerSender(
       HostedPartitionRegistry partitions,
       Supplier<ClusterImage> cluster,
       TxnMarkerAppender appender,
-      PerBrokerClientCache<TxnMarkerChannel> peers,
+      PerBrokerClientCache<TxnMarkerChannel> channels,
       BiConsumer<TxnMarkers, Map<TopicPartition, TxnMarkerOutcome>> whenDone) {
     this.partitions = partitions;
     this.cluster = cluster;
     this.appender = appender;
-    this.peers = peers;
+    this.channels = channels;
     this.whenDone = whenDone;
   }
 
@@ -68,25 +68,27 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
     Map<Integer, List<TopicPartition>> remoteByLeader = new HashMap<>();
     for (TopicPartition partition : markers.partitions()) {
       HostedPartitionHandle led = partitions.find(partition.topic(), partition.partition());
-      PartitionImage known = image.partition(partition.topic(), partition.partition());
+      PartitionImage partitionImage = image.partition(partition.topic(), partition.partition());
       if (led != null && led.role().isLeader()) {
         appender.append(led, marker, error -> collector.add(partition, outcomeOf(error)));
-      } else if (known == null) {
+      } else if (partitionImage == null) {
         // The partition was deleted, unless this broker has just started and has no metadata yet.
         // In that case it does not know the transaction state topic either.
         boolean deleted = image.topic(TransactionStateTopic.NAME) != null;
         collector.add(partition, deleted ? TxnMarkerOutcome.DONE : TxnMarkerOutcome.RETRY);
       } else {
-        remoteByLeader.computeIfAbsent(known.leader(), leader -> new ArrayList<>()).add(partition);
+        remoteByLeader
+            .computeIfAbsent(partitionImage.leader(), leader -> new ArrayList<>())
+            .add(partition);
       }
     }
     remoteByLeader.forEach(
         (leader, led) -> {
-          TxnMarkerChannel link = peers.forBroker(image.broker(leader));
-          if (link == null) {
+          TxnMarkerChannel channel = channels.forBroker(image.broker(leader));
+          if (channel == null) {
             led.forEach(partition -> collector.add(partition, TxnMarkerOutcome.RETRY));
           } else {
-            link.send(markers, led, collector::add);
+            channel.send(markers, led, collector::add);
           }
         });
   }

@@ -12,11 +12,11 @@ final class ZnodeJsonWriter {
 
   /** Writes the fields of an object. */
   @FunctionalInterface
-  interface Body {
+  interface FieldWriter {
     void write(JsonGenerator json) throws IOException;
   }
 
-  static byte[] writeObject(Body body) {
+  static byte[] writeObject(FieldWriter body) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(128);
     try (JsonGenerator json = ZnodeJsonObject.FACTORY.createGenerator(bytes)) {
       json.writeStartObject();

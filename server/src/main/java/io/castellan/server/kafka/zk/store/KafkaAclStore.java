@@ -253,7 +253,7 @@ public final class KafkaAclStore {
   }
 
   /** Abandons the current load on session expiry. The next session starts another. */
-  private void onFailure(KeeperError error) {
+  private void onReadFailure(KeeperError error) {
     if (error == KeeperError.SESSION_EXPIRED) {
       loading = null;
     }
@@ -264,7 +264,7 @@ public final class KafkaAclStore {
       return Set.of();
     }
     if (!read.isOk()) {
-      onFailure(read.error());
+      onReadFailure(read.error());
       if (read.error() == KeeperError.NO_AUTH) {
         log.error(
             "ZooKeeper denied this broker read access to a Kafka ACL znode. The resource keeps its"
@@ -322,11 +322,11 @@ public final class KafkaAclStore {
     reader.childNames(
         path,
         names -> {
-          long last = lastSequences.getOrDefault(path, -1L);
-          List<String> loaded = new ArrayList<>(names);
-          loaded.removeIf(name -> AclChangeNotificationZnode.sequence(name) <= last);
-          loaded.sort(Comparator.comparingLong(AclChangeNotificationZnode::sequence));
-          for (String name : loaded) {
+          long lastSequence = lastSequences.getOrDefault(path, -1L);
+          List<String> newNames = new ArrayList<>(names);
+          newNames.removeIf(name -> AclChangeNotificationZnode.sequence(name) <= lastSequence);
+          newNames.sort(Comparator.comparingLong(AclChangeNotificationZnode::sequence));
+          for (String name : newNames) {
             lastSequences.put(path, AclChangeNotificationZnode.sequence(name));
             onNotification(path + "/" + name);
           }
@@ -362,14 +362,14 @@ public final class KafkaAclStore {
   }
 
   private void purgeOldNotifications(String parent, Set<String> names) {
-    long oldest = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
+    long cutoffMs = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
     for (String name : names) {
       String path = parent + "/" + name;
       znodes.exists(
           path,
           false,
           result -> {
-            if (result.isOk() && result.get().stat().ctimeMs() < oldest) {
+            if (result.isOk() && result.get().stat().ctimeMs() < cutoffMs) {
               znodes.delete(path, ignored -> {});
             }
           });

@@ -96,22 +96,24 @@ public final class KafkaClusterZnodeReader {
   /**
    * Reads topics with their partition states and watches their assignments.
    *
-   * @param known the topics in this broker's image, whose states are prefetched while large
+   * @param visibleTopics the topics in this broker's image, whose states are prefetched while large
    *     assignments are still being read and parsed
    */
   public void topics(
       Collection<String> names,
-      Map<String, TopicImage> known,
+      Map<String, TopicImage> visibleTopics,
       Consumer<List<TopicZkSnapshot>> done) {
     Map<String, Map<Integer, TopicZkSnapshot.VersionedState>> prefetched = new HashMap<>();
     List<StateRead> expectedStates = new ArrayList<>();
     for (String name : names) {
-      TopicImage topic = known.get(name);
+      TopicImage topic = visibleTopics.get(name);
       if (topic != null) {
         Map<Integer, TopicZkSnapshot.VersionedState> states = new HashMap<>();
         topic
             .partitions()
-            .forEach(entry -> expectedStates.add(new StateRead(name, entry.partition(), states)));
+            .forEach(
+                partition ->
+                    expectedStates.add(new StateRead(name, partition.partition(), states)));
         prefetched.put(name, states);
       }
     }
@@ -349,29 +351,29 @@ public final class KafkaClusterZnodeReader {
     }
   }
 
-  private void states(List<StateRead> all, Runnable done) {
+  private void states(List<StateRead> reads, Runnable done) {
     // Thousands of partitions share a few distinct states, so parse each only once.
-    Map<String, PartitionStateZnode> known = new HashMap<>();
+    Map<String, PartitionStateZnode> parsedStates = new HashMap<>();
     Set<StateRead> expiredReads = new HashSet<>();
     znodes.readAll(
-        all,
+        reads,
         StateRead::path,
-        (entry, result) -> {
+        (read, result) -> {
           TopicZkSnapshot.VersionedState state =
               parseOrNull(
                   result,
                   node ->
                       new TopicZkSnapshot.VersionedState(
-                          known.computeIfAbsent(
+                          parsedStates.computeIfAbsent(
                               text(node.data()),
                               text ->
                                   PartitionStateZnode.decode(
-                                      entry.topic, entry.partition, node.data())),
+                                      read.topic, read.partition, node.data())),
                           node.stat().version()));
           if (state != null) {
-            entry.states.put(entry.partition, state);
+            read.states.put(read.partition, state);
           } else if (result.error() == KeeperError.SESSION_EXPIRED) {
-            expiredReads.add(entry);
+            expiredReads.add(read);
           }
         },
         () -> {
@@ -403,7 +405,7 @@ public final class KafkaClusterZnodeReader {
 
   /** Returns the parsed znode data, or null if the znode is missing or cannot be read or parsed. */
   public static <T> @Nullable T parseOrNull(
-      ZkResult<GetData.Response> result, Function<GetData.Response, T> read) {
+      ZkResult<GetData.Response> result, Function<GetData.Response, T> parser) {
     if (!result.isOk()) {
       if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.SESSION_EXPIRED) {
         log.error(
@@ -414,7 +416,7 @@ public final class KafkaClusterZnodeReader {
       return null;
     }
     try {
-      return read.apply(result.get());
+      return parser.apply(result.get());
     } catch (MalformedKafkaZnodeException e) {
       log.error("Skipping a znode that cannot be parsed: {}", e.getMessage());
       return null;

@@ -23,7 +23,7 @@ public final class QuotaEntityConfigReader {
   private final KafkaClusterZnodeReader reader;
 
   /** The paths under {@code /config} of the entities that have a config. */
-  private final Set<String> known = new HashSet<>();
+  private final Set<String> loadedPaths = new HashSet<>();
 
   public QuotaEntityConfigReader(RetryingZkClient znodes) {
     this.znodes = znodes;
@@ -44,9 +44,9 @@ public final class QuotaEntityConfigReader {
 
   /** Reads all entity configs and clears those of entities that no longer exist. */
   public void readAll(ClusterDelta delta, Runnable done) {
-    Set<String> before = Set.copyOf(known);
+    Set<String> before = Set.copyOf(loadedPaths);
     before.forEach(path -> delta.putEntityConfig(path, Map.of()));
-    known.clear();
+    loadedPaths.clear();
     readChildren(
         "clients",
         delta,
@@ -96,9 +96,9 @@ public final class QuotaEntityConfigReader {
 
   private void put(ClusterDelta delta, String entityPath, Map<String, String> config) {
     if (config.isEmpty()) {
-      known.remove(entityPath);
+      loadedPaths.remove(entityPath);
     } else {
-      known.add(entityPath);
+      loadedPaths.add(entityPath);
     }
     delta.putEntityConfig(entityPath, config);
   }

@@ -119,33 +119,33 @@ public final class RetryingZkClient {
       BiConsumer<T, ZkResult<GetData.Response>> action,
       Runnable done) {
     List<T> list = List.copyOf(items);
-    List<List<T>> parts = new ArrayList<>();
+    List<List<T>> batches = new ArrayList<>();
     for (int from = 0; from < list.size(); from += MULTI_READ_SIZE) {
-      parts.add(list.subList(from, Math.min(list.size(), from + MULTI_READ_SIZE)));
+      batches.add(list.subList(from, Math.min(list.size(), from + MULTI_READ_SIZE)));
     }
     new WindowedIteration<>(
-            parts.iterator(),
+            batches.iterator(),
             MAX_MULTI_READS_IN_FLIGHT,
-            (part, next) -> readBatch(part, pathOf, action, next),
+            (batch, next) -> readBatch(batch, pathOf, action, next),
             done)
         .start();
   }
 
   private <T> void readBatch(
-      List<T> part,
+      List<T> batch,
       Function<T, String> pathOf,
       BiConsumer<T, ZkResult<GetData.Response>> action,
       Runnable done) {
-    if (part.size() == 1 || !multiReadSupported) {
-      readIndividually(part, pathOf, action, done);
+    if (batch.size() == 1 || !multiReadSupported) {
+      readIndividually(batch, pathOf, action, done);
       return;
     }
     zk.getData(
-        part.stream().map(pathOf).toList(),
+        batch.stream().map(pathOf).toList(),
         results -> {
           if (results.isOk()) {
-            for (int i = 0; i < part.size(); i++) {
-              T item = part.get(i);
+            for (int i = 0; i < batch.size(); i++) {
+              T item = batch.get(i);
               invokeCallback(results.get().get(i), result -> action.accept(item, result));
             }
             done.run();
@@ -153,18 +153,18 @@ public final class RetryingZkClient {
             // Only UNIMPLEMENTED disables multi-read. A server before 3.6 closes the connection on
             // a multi-read, which also fails other requests in flight.
             multiReadSupported &= results.error() != KeeperError.UNIMPLEMENTED;
-            readIndividually(part, pathOf, action, done);
+            readIndividually(batch, pathOf, action, done);
           }
         });
   }
 
   private <T> void readIndividually(
-      List<T> part,
+      List<T> batch,
       Function<T, String> pathOf,
       BiConsumer<T, ZkResult<GetData.Response>> action,
       Runnable done) {
     forEach(
-        part,
+        batch,
         (item, next) ->
             read(
                 pathOf.apply(item),
@@ -242,11 +242,11 @@ public final class RetryingZkClient {
    * Runs asynchronous steps concurrently, because sequential round trips dominate the cost on a
    * busy machine.
    *
-   * @param action the steps, each of which must run its argument exactly once, when it is finished
+   * @param steps the steps, each of which must run its argument exactly once, when it is finished
    * @param done runs when all have finished
    */
-  public static void runConcurrently(List<Consumer<Runnable>> action, Runnable done) {
-    new WindowedIteration<>(action.iterator(), MAX_IN_FLIGHT, Consumer::accept, done).start();
+  public static void runConcurrently(List<Consumer<Runnable>> steps, Runnable done) {
+    new WindowedIteration<>(steps.iterator(), MAX_IN_FLIGHT, Consumer::accept, done).start();
   }
 
   private <T> void retryOnConnectionLoss(

@@ -185,14 +185,14 @@ public final class ZkDelegationTokenStore {
   }
 
   private void purgeOldNotifications(String parent, Set<String> names) {
-    long oldest = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
+    long cutoffMs = wallClockMs.getAsLong() - NOTIFICATION_RETENTION_MS;
     for (String name : names) {
       String path = parent + "/" + name;
       znodes.exists(
           path,
           false,
           result -> {
-            if (result.isOk() && result.get().stat().ctimeMs() < oldest) {
+            if (result.isOk() && result.get().stat().ctimeMs() < cutoffMs) {
               znodes.delete(path, ignored -> {});
             }
           });

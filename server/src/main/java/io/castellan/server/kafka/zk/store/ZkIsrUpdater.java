@@ -99,7 +99,7 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
           } else if (state.isr().equals(change.isr())) {
             // An earlier attempt already wrote this ISR, but its response was lost.
             scheduleNotification(topicPartition);
-            callback.accept(written(state, version));
+            callback.accept(committedResult(state, version));
           } else if (version != change.partitionEpoch()) {
             callback.accept(new AlterPartitionResult.Rejected(ErrorCode.INVALID_UPDATE_VERSION));
           } else {
@@ -124,14 +124,14 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
         result -> {
           if (result.isOk()) {
             scheduleNotification(topicPartition);
-            callback.accept(written(next, result.get().stat().version()));
+            callback.accept(committedResult(next, result.get().stat().version()));
           } else {
             callback.accept(new AlterPartitionResult.Unknown());
           }
         });
   }
 
-  private static AlterPartitionResult written(PartitionStateZnode state, int version) {
+  private static AlterPartitionResult committedResult(PartitionStateZnode state, int version) {
     return new AlterPartitionResult.Committed(
         state.leader(), state.leaderEpoch(), state.isr(), state.recovering(), version);
   }

@@ -84,14 +84,14 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
    * Registers the server's MBeans again if its role has changed. Called only once an MBean server
    * exists.
    */
-  private void onRole(String current) {
+  private void onRole(String currentRole) {
     if (closed) {
       return;
     }
-    if (!current.equals(role)) {
-      role = current;
+    if (!currentRole.equals(role)) {
+      role = currentRole;
       registry.clear();
-      names = namesForRole(current);
+      names = namesForRole(currentRole);
       registerServer();
     }
     if (quorumBeans != null) {
@@ -99,18 +99,18 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
     }
   }
 
-  private void onEnsembleState(QuorumBeans.EnsembleState current) {
+  private void onEnsembleState(QuorumBeans.EnsembleState state) {
     if (quorumBeans != null && !closed) {
-      quorumBeans.update(current);
+      quorumBeans.update(state);
       lane.schedule(POLL_INTERVAL_MS, this::poll); // keep polling for role and membership changes
     }
   }
 
-  private @Nullable ZkMBeanNames namesForRole(String current) {
+  private @Nullable ZkMBeanNames namesForRole(String currentRole) {
     if (peerConfig == null) {
       return ZkMBeanNames.standalone(context.config().clientPort());
     }
-    return current.equals(LOOKING) ? null : ZkMBeanNames.member(peerConfig.id(), current);
+    return currentRole.equals(LOOKING) ? null : ZkMBeanNames.member(peerConfig.id(), currentRole);
   }
 
   private void registerServer() {

@@ -105,7 +105,7 @@ final class ZooKeeperServerBean {
             ofLong(
                 "AuthFailedCount",
                 "Number of failed authentications",
-                () -> context.metrics().lane().authFailedCount()))
+                () -> context.metrics().requestProcessing().authFailedCount()))
         .with(
             ofLong(
                     "NonMTLSRemoteConnCount",
@@ -136,12 +136,12 @@ final class ZooKeeperServerBean {
             ofLong(
                 "TxnLogElapsedSyncTime",
                 "Duration of the last transaction log fsync in milliseconds",
-                () -> context.metrics().log().lastFsyncMs()))
+                () -> context.metrics().txnLog().lastFsyncMs()))
         .with(
             ofLong(
                 "FsyncThresholdExceedCount",
                 "Number of fsyncs that exceeded the warning threshold",
-                () -> context.metrics().log().slowFsyncCount()));
+                () -> context.metrics().txnLog().slowFsyncCount()));
   }
 
   private static void addFlush(ZkDynamicMBean bean, ZooFlush flush) {
@@ -231,12 +231,12 @@ final class ZooKeeperServerBean {
             voidOperation(
                 "resetFsyncThresholdExceedCount",
                 "Reset the count of slow fsyncs",
-                () -> context.metrics().log().resetSlowFsyncCount()))
+                () -> context.metrics().txnLog().resetSlowFsyncCount()))
         .with(
             voidOperation(
                 "resetAuthFailedCount",
                 "Reset the count of failed authentications",
-                () -> context.metrics().lane().resetAuthFailed()))
+                () -> context.metrics().requestProcessing().resetAuthFailed()))
         .with(
             voidOperation(
                 "resetNonMTLSConnCount",

@@ -270,19 +270,20 @@ public final class ElectionConnectionManager implements AutoCloseable {
    * with multi-address enabled.
    */
   private ElectionHello hello() {
-    List<String> own =
+    List<String> localAddresses =
         addresses.localAddresses().stream().map(QuorumListenAddresses::format).toList();
     return addresses.isMultiAddress()
-        ? new ElectionHello(ElectionHello.Version.V2, addresses.serverId(), own)
-        : new ElectionHello(ElectionHello.Version.V1, addresses.serverId(), own.subList(0, 1));
+        ? new ElectionHello(ElectionHello.Version.V2, addresses.serverId(), localAddresses)
+        : new ElectionHello(
+            ElectionHello.Version.V1, addresses.serverId(), localAddresses.subList(0, 1));
   }
 
   private void onConnected(long peer, ChannelHandlerContext context) {
     connectBackDetector.clear(peer);
     unansweredSinceMs.remove(peer);
-    ChannelHandlerContext before = connections.put(peer, context);
-    if (before != null && before != context) {
-      before.close();
+    ChannelHandlerContext previous = connections.put(peer, context);
+    if (previous != null && previous != context) {
+      previous.close();
     }
     ElectionMessage last = lastSent.get(peer);
     if (last != null && !stopped) {
@@ -385,8 +386,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
      */
     private void reconnect(long peer) {
       long nowMs = nowMs();
-      Long before = lastReconnectMs.get(peer);
-      if (before == null || nowMs - before > RECONNECT_BACKOFF_MS) {
+      Long lastAttemptMs = lastReconnectMs.get(peer);
+      if (lastAttemptMs == null || nowMs - lastAttemptMs > RECONNECT_BACKOFF_MS) {
         lastReconnectMs.put(peer, nowMs);
         connect(peer);
       }

@@ -32,7 +32,7 @@ public final class QuorumElectionAddresses {
   /**
    * Creates the address table.
    *
-   * @param localAddresses this server's {@code server.N} line
+   * @param localServer this server's {@code server.N} line
    * @param connectTimeoutMs the connect timeout ({@code zookeeper.cnxTimeout})
    * @param addressTimeoutMs the connect timeout for each of several addresses; 0 if multi-address
    *     is disabled
@@ -40,12 +40,12 @@ public final class QuorumElectionAddresses {
    *     leader before they join
    */
   public QuorumElectionAddresses(
-      ServerLine localAddresses,
+      ServerLine localServer,
       int connectTimeoutMs,
       int addressTimeoutMs,
       boolean acceptsUnknownServers) {
-    this.serverId = localAddresses.id();
-    this.localAddresses = of(localAddresses);
+    this.serverId = localServer.id();
+    this.localAddresses = of(localServer);
     this.connectTimeoutMs = connectTimeoutMs;
     this.addressTimeoutMs = addressTimeoutMs;
     this.acceptsUnknownServers = acceptsUnknownServers;
@@ -115,16 +115,18 @@ public final class QuorumElectionAddresses {
    * @return whether all of its addresses have now been tried
    */
   boolean onUnreachable(long id) {
-    List<InetSocketAddress> member = members.get(id);
-    return member == null || failedAttempts.merge(id, 1, Integer::sum) % member.size() == 0;
+    List<InetSocketAddress> memberAddresses = members.get(id);
+    return memberAddresses == null
+        || failedAttempts.merge(id, 1, Integer::sum) % memberAddresses.size() == 0;
   }
 
   /** Returns the address to try next, or null if none is known. Called on the ensemble lane. */
   @Nullable InetSocketAddress find(long id) {
-    List<InetSocketAddress> member = members.get(id);
-    return member == null
+    List<InetSocketAddress> memberAddresses = members.get(id);
+    return memberAddresses == null
         ? unknownServers.get(id)
-        : member.get(Math.floorMod(failedAttempts.getOrDefault(id, 0), member.size()));
+        : memberAddresses.get(
+            Math.floorMod(failedAttempts.getOrDefault(id, 0), memberAddresses.size()));
   }
 
   /** Returns this server's election addresses, even after it was removed from the config. */

@@ -14,14 +14,14 @@ public final class QuorumListenAddresses {
    * Returns the addresses to bind. Host names stay unresolved, because a new container's name may
    * not resolve yet.
    *
-   * @param own this server's line
+   * @param localServer this server's line
    * @param port selects the port from each address
    * @param onAllInterfaces whether to bind the wildcard address ({@code quorumListenOnAllIPs})
    */
   public static Set<InetSocketAddress> toListen(
-      ServerLine own, ToIntFunction<ServerLine.Address> port, boolean onAllInterfaces) {
+      ServerLine localServer, ToIntFunction<ServerLine.Address> port, boolean onAllInterfaces) {
     Set<InetSocketAddress> addresses = new LinkedHashSet<>();
-    for (ServerLine.Address address : own.addresses()) {
+    for (ServerLine.Address address : localServer.addresses()) {
       int number = port.applyAsInt(address);
       addresses.add(
           onAllInterfaces

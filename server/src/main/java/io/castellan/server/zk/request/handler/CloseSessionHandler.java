@@ -19,7 +19,7 @@ final class CloseSessionHandler implements ZkWriteRequestHandler<NoBody> {
   }
 
   @Override
-  public ZkResponseBody buildResponse(NoBody request, PreparedZkTxn planned) {
+  public ZkResponseBody buildResponse(NoBody request, PreparedZkTxn prepared) {
     return ZkResponseBody.EMPTY;
   }
 }

@@ -22,8 +22,8 @@ final class CreateTtlZnodeHandler implements ZkWriteRequestHandler<CreateTtl.Req
   }
 
   @Override
-  public ZkResponseBody buildResponse(CreateTtl.Request request, PreparedZkTxn planned) {
-    ZnodeChange created = ZkWriteHandlerUtils.singleChange(planned);
+  public ZkResponseBody buildResponse(CreateTtl.Request request, PreparedZkTxn prepared) {
+    ZnodeChange created = ZkWriteHandlerUtils.singleChange(prepared);
     return writer -> {
       writer.writeString(created.path());
       created.node().writeStat(writer);

@@ -19,8 +19,8 @@ final class CreateZnodeHandler implements ZkWriteRequestHandler<Create.Request> 
   }
 
   @Override
-  public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn planned) {
-    String path = ZkWriteHandlerUtils.singleChange(planned).path();
+  public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn prepared) {
+    String path = ZkWriteHandlerUtils.singleChange(prepared).path();
     return writer -> writer.writeString(path);
   }
 }

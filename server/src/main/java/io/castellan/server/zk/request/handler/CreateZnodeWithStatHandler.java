@@ -22,8 +22,8 @@ final class CreateZnodeWithStatHandler implements ZkWriteRequestHandler<Create.R
   }
 
   @Override
-  public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn planned) {
-    ZnodeChange created = ZkWriteHandlerUtils.singleChange(planned);
+  public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn prepared) {
+    ZnodeChange created = ZkWriteHandlerUtils.singleChange(prepared);
     return writer -> {
       writer.writeString(created.path());
       created.node().writeStat(writer);

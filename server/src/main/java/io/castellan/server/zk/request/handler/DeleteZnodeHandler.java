@@ -19,7 +19,7 @@ final class DeleteZnodeHandler implements ZkWriteRequestHandler<Delete.Request> 
   }
 
   @Override
-  public ZkResponseBody buildResponse(Delete.Request request, PreparedZkTxn planned) {
+  public ZkResponseBody buildResponse(Delete.Request request, PreparedZkTxn prepared) {
     return ZkResponseBody.EMPTY;
   }
 }

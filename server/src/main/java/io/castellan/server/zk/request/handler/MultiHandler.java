@@ -35,11 +35,11 @@ final class MultiHandler implements ZkWriteRequestHandler<Multi.Request> {
   }
 
   @Override
-  public ZkResponseBody buildResponse(Multi.Request request, PreparedZkTxn planned) {
-    List<MultiTxn.Part> txns = ((MultiTxn) planned.txn().txn()).parts();
+  public ZkResponseBody buildResponse(Multi.Request request, PreparedZkTxn prepared) {
+    List<MultiTxn.Part> txns = ((MultiTxn) prepared.txn().txn()).parts();
     boolean failed = txns.stream().anyMatch(part -> part.txn() instanceof ErrorTxn);
     List<MultiResult> results = new ArrayList<>(txns.size());
-    Iterator<ZnodeChange> changes = planned.result().changes().iterator();
+    Iterator<ZnodeChange> changes = prepared.result().changes().iterator();
     for (MultiTxn.Part part : txns) {
       if (failed) {
         int err = part.txn() instanceof ErrorTxn error ? error.err() : KeeperError.OK.code();

@@ -23,8 +23,8 @@ final class ReconfigHandler implements ZkWriteRequestHandler<Reconfig.Request> {
   }
 
   @Override
-  public ZkResponseBody buildResponse(Reconfig.Request request, PreparedZkTxn planned) {
-    Znode node = ZkWriteHandlerUtils.singleChange(planned).node();
+  public ZkResponseBody buildResponse(Reconfig.Request request, PreparedZkTxn prepared) {
+    Znode node = ZkWriteHandlerUtils.singleChange(prepared).node();
     return writer -> {
       writer.writeBuffer(node.data());
       node.writeStat(writer);

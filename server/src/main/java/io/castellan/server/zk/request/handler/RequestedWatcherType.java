@@ -25,21 +25,21 @@ enum RequestedWatcherType {
   }
 
   static RequestedWatcherType fromCode(int code) {
-    for (RequestedWatcherType kind : values()) {
-      if (kind.code == code) {
-        return kind;
+    for (RequestedWatcherType type : values()) {
+      if (type.code == code) {
+        return type;
       }
     }
     throw JuteException.of("watcher type", code, "1..5");
   }
 
   boolean isHeld(String path, ZkServerConnectionState client) {
-    WatchManager table = client.watches();
+    WatchManager watches = client.watches();
     return switch (this) {
-      case CHILDREN -> table.hasWatch(path, client, true, WatchMode.STANDARD);
-      case DATA -> table.hasWatch(path, client, false, WatchMode.STANDARD);
-      case PERSISTENT -> table.hasWatch(path, client, false, WatchMode.PERSISTENT);
-      case PERSISTENT_RECURSIVE -> table.hasWatch(path, client, false, WatchMode.RECURSIVE);
+      case CHILDREN -> watches.hasWatch(path, client, true, WatchMode.STANDARD);
+      case DATA -> watches.hasWatch(path, client, false, WatchMode.STANDARD);
+      case PERSISTENT -> watches.hasWatch(path, client, false, WatchMode.PERSISTENT);
+      case PERSISTENT_RECURSIVE -> watches.hasWatch(path, client, false, WatchMode.RECURSIVE);
       case ANY ->
           CHILDREN.isHeld(path, client)
               || DATA.isHeld(path, client)
@@ -53,20 +53,20 @@ enum RequestedWatcherType {
    * any.
    */
   boolean remove(String path, ZkServerConnectionState client) {
-    WatchManager table = client.watches();
+    WatchManager watches = client.watches();
     boolean removed = false;
     if (this == CHILDREN || this == ANY) {
-      removed |= table.remove(path, client, true, WatchMode.STANDARD);
+      removed |= watches.remove(path, client, true, WatchMode.STANDARD);
     }
     if (this == DATA || this == ANY) {
-      removed |= table.remove(path, client, false, WatchMode.STANDARD);
+      removed |= watches.remove(path, client, false, WatchMode.STANDARD);
     }
     if (this == PERSISTENT || this == ANY) {
-      removed |= table.remove(path, client, true, WatchMode.PERSISTENT);
-      removed |= table.remove(path, client, false, WatchMode.PERSISTENT);
+      removed |= watches.remove(path, client, true, WatchMode.PERSISTENT);
+      removed |= watches.remove(path, client, false, WatchMode.PERSISTENT);
     }
     if (this == PERSISTENT_RECURSIVE || this == ANY) {
-      removed |= table.remove(path, client, false, WatchMode.RECURSIVE);
+      removed |= watches.remove(path, client, false, WatchMode.RECURSIVE);
     }
     return removed;
   }

@@ -19,7 +19,7 @@ final class SetAclHandler implements ZkWriteRequestHandler<SetAcl.Request> {
   }
 
   @Override
-  public ZkResponseBody buildResponse(SetAcl.Request request, PreparedZkTxn planned) {
-    return ZkWriteHandlerUtils.singleChange(planned).node()::writeStat;
+  public ZkResponseBody buildResponse(SetAcl.Request request, PreparedZkTxn prepared) {
+    return ZkWriteHandlerUtils.singleChange(prepared).node()::writeStat;
   }
 }

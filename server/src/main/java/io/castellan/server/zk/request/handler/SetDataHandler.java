@@ -19,7 +19,7 @@ final class SetDataHandler implements ZkWriteRequestHandler<SetData.Request> {
   }
 
   @Override
-  public ZkResponseBody buildResponse(SetData.Request request, PreparedZkTxn planned) {
-    return ZkWriteHandlerUtils.singleChange(planned).node()::writeStat;
+  public ZkResponseBody buildResponse(SetData.Request request, PreparedZkTxn prepared) {
+    return ZkWriteHandlerUtils.singleChange(prepared).node()::writeStat;
   }
 }

@@ -8,7 +8,7 @@ final class ZkWriteHandlerUtils {
   private ZkWriteHandlerUtils() {}
 
   /** Returns the only change made by a write that is not a multi. */
-  static ZnodeChange singleChange(PreparedZkTxn planned) {
-    return planned.result().changes().get(0);
+  static ZnodeChange singleChange(PreparedZkTxn prepared) {
+    return prepared.result().changes().get(0);
   }
 }

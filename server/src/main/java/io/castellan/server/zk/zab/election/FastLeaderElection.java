@@ -44,7 +44,7 @@ public final class FastLeaderElection {
   private final Set<Long> nonVoting = new HashSet<>();
 
   /** The currentEpoch that each voter reported when it last voted for itself. */
-  private final Map<Long, Long> historyEpochs = new HashMap<>();
+  private final Map<Long, Long> currentEpochs = new HashMap<>();
 
   /** When each voter last sent a LOOKING notification. */
   private final Map<Long, Long> lastLookingMs = new HashMap<>();
@@ -96,8 +96,9 @@ public final class FastLeaderElection {
   /** Starts an election. */
   public FastLeaderElectionOutput lookForLeader(ZkElectionCandidateState newState, long nowMs) {
     candidateState = newState;
-    boolean votes = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
-    ownVote = votes ? new Vote(serverId, newState.lastZxid(), newState.currentEpoch()) : Vote.NONE;
+    boolean mayLead = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
+    ownVote =
+        mayLead ? new Vote(serverId, newState.lastZxid(), newState.currentEpoch()) : Vote.NONE;
     state = PeerState.LOOKING;
     round++;
     roundVotes.clear();
@@ -108,7 +109,7 @@ public final class FastLeaderElection {
     resendAtMs = nowMs + resendMs;
     List<OutboundElectionNotification> notifications = propose(ownVote);
     updateFinalizeDeadline(nowMs);
-    return step(notifications, null);
+    return output(notifications, null);
   }
 
   /**
@@ -151,7 +152,8 @@ public final class FastLeaderElection {
   public FastLeaderElectionOutput designateLeader(ZkElectionCandidateState newState, long leader) {
     candidateState = newState;
     ownVote = Vote.NONE;
-    return step(List.of(), finish(new Vote(leader, newState.lastZxid(), newState.currentEpoch())));
+    return output(
+        List.of(), finish(new Vote(leader, newState.lastZxid(), newState.currentEpoch())));
   }
 
   /**
@@ -165,13 +167,13 @@ public final class FastLeaderElection {
       // An observer or a joining server gets a response, but its vote does not count.
       OutboundElectionNotification response = notificationTo(from);
       return nonVoterThrottle.tryAcquire(response, nowMs)
-          ? step(List.of(response), null)
+          ? output(List.of(response), null)
           : FastLeaderElectionOutput.NONE;
     }
     if (message.state() == PeerState.LOOKING) {
       lastLookingMs.put(from, nowMs);
       if (message.leader() == from) {
-        historyEpochs.put(from, message.peerEpoch());
+        currentEpochs.put(from, message.peerEpoch());
       }
     }
     if (state != PeerState.LOOKING) {
@@ -189,7 +191,7 @@ public final class FastLeaderElection {
     }
     return switch (message.state()) {
       case LOOKING -> onLooking(from, message, nowMs);
-      case FOLLOWING, LEADING -> step(List.of(), onDecidedVote(from, message));
+      case FOLLOWING, LEADING -> output(List.of(), onDecidedVote(from, message));
       case OBSERVING -> FastLeaderElectionOutput.NONE;
     };
   }
@@ -218,7 +220,7 @@ public final class FastLeaderElection {
       return FastLeaderElectionOutput.NONE;
     }
     finalizeAtMs = Math.min(finalizeAtMs, finalizeDeadlineMs(nowMs));
-    return step(List.of(), null);
+    return output(List.of(), null);
   }
 
   /** Finalizes the election or resends the vote, whichever is due. */
@@ -226,22 +228,22 @@ public final class FastLeaderElection {
     if (nowMs >= finalizeAtMs) {
       ZabElectionResult result = finish(vote);
       awaitingEstablishment = true;
-      return step(List.of(), result);
+      return output(List.of(), result);
     }
     if (nowMs < resendAtMs) {
       return FastLeaderElectionOutput.NONE;
     }
     resendMs = Math.min(2 * resendMs, timeouts.maxResendMs());
     resendAtMs = nowMs + resendMs;
-    return step(notifyAllVoters(), null);
+    return output(notifyAllVoters(), null);
   }
 
   /**
    * Returns the currentEpoch that a voter reported when it last voted for itself, or -1 if it never
    * has.
    */
-  public long historyEpoch(long serverId) {
-    return historyEpochs.getOrDefault(serverId, -1L);
+  public long currentEpochOf(long serverId) {
+    return currentEpochs.getOrDefault(serverId, -1L);
   }
 
   /** Returns whether the voter sent a LOOKING notification at or after {@code sinceMs}. */
@@ -258,13 +260,13 @@ public final class FastLeaderElection {
     if (message.round() == round) {
       roundVotes.put(from, message);
     }
-    return step(List.of(notificationTo(from)), null);
+    return output(List.of(notificationTo(from)), null);
   }
 
   private FastLeaderElectionOutput onLooking(long from, ElectionMessage message, long nowMs) {
     if (message.round() < round) {
       // The sender is in an earlier round, so its vote does not count until it catches up.
-      return step(List.of(notificationTo(from)), null);
+      return output(List.of(notificationTo(from)), null);
     }
     if (ownVote.zxid() == -1 || message.zxid() == -1) {
       return FastLeaderElectionOutput.NONE;
@@ -280,7 +282,7 @@ public final class FastLeaderElection {
     }
     roundVotes.put(from, message);
     updateFinalizeDeadline(nowMs);
-    return step(notifications, null);
+    return output(notifications, null);
   }
 
   private FastLeaderElectionOutput onNonVoting(long from, long nowMs) {
@@ -288,7 +290,7 @@ public final class FastLeaderElection {
       return FastLeaderElectionOutput.NONE;
     }
     updateFinalizeDeadline(nowMs);
-    return step(List.of(), null);
+    return output(List.of(), null);
   }
 
   /**
@@ -355,8 +357,8 @@ public final class FastLeaderElection {
   private long finalizeDeadlineMs(long nowMs) {
     Set<Long> accountedFor = new HashSet<>(roundVotes.agreeing(vote, round));
     accountedFor.addAll(unreachable);
-    boolean all = accountedFor.containsAll(candidateState.quorumVerifier().voters());
-    return all ? nowMs : nowMs + timeouts.finalizeWaitMs();
+    boolean allAccountedFor = accountedFor.containsAll(candidateState.quorumVerifier().voters());
+    return allAccountedFor ? nowMs : nowMs + timeouts.finalizeWaitMs();
   }
 
   private ZabElectionResult finish(Vote winner) {
@@ -402,7 +404,7 @@ public final class FastLeaderElection {
             candidateState.config()));
   }
 
-  private static FastLeaderElectionOutput step(
+  private static FastLeaderElectionOutput output(
       List<OutboundElectionNotification> notifications, @Nullable ZabElectionResult result) {
     return new FastLeaderElectionOutput(notifications, result);
   }

@@ -45,11 +45,11 @@ final class ReceivedVotes {
     return received != null && received.state == PeerState.LEADING;
   }
 
-  private Set<Long> agreeing(ReceivedVote wanted) {
+  private Set<Long> agreeing(ReceivedVote reference) {
     Set<Long> servers = new HashSet<>();
     byServer.forEach(
         (serverId, received) -> {
-          if (agree(received, wanted)) {
+          if (agree(received, reference)) {
             servers.add(serverId);
           }
         });

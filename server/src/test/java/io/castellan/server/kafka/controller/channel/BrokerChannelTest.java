@@ -45,8 +45,8 @@ class BrokerChannelTest {
         Map<TopicPartition, ErrorCode> errors) {}
 
     @Override
-    public void onLivenessChanged(int brokerId, boolean gone) {
-      events.add(brokerId + (gone ? " gone" : " back"));
+    public void onLivenessChanged(int brokerId, boolean down) {
+      events.add(brokerId + (down ? " gone" : " back"));
     }
   }
 
@@ -59,7 +59,7 @@ class BrokerChannelTest {
             new ServerSocket(FreePorts.free(), 5, InetAddress.getLoopbackAddress())) {
       InterBrokerClient unreachable = newClient(transport, FreePorts.free());
       InterBrokerClient moved = newClient(transport, newEndpoint.getLocalPort());
-      ControllerToBrokerRequestBuilder requests =
+      ControllerToBrokerRequestBuilder requestBuilder =
           new ControllerToBrokerRequestBuilder(
               1, 1, ControllerRpcVersions.of(InterBrokerVersion.of("3.9")), "PLAINTEXT");
       CompletableFuture<BrokerChannel> created = new CompletableFuture<>();
@@ -70,7 +70,7 @@ class BrokerChannelTest {
                       BROKER,
                       new ControllerToBrokerQueue(),
                       unreachable,
-                      requests,
+                      requestBuilder,
                       Map::of,
                       new RecordingListener(),
                       lane,

@@ -484,13 +484,16 @@ final class ControllerIsrAndReassignmentTest {
    */
   @Test
   void secondAssignmentWritePreservesFirstReassignment() {
-    Assignment one = Assignment.of(List.of(1));
+    Assignment onBroker1 = Assignment.of(List.of(1));
     TopicPartition second = new TopicPartition("t", 1);
     controller.start(
         brokers(1, 2),
         List.of(
             new TopicZkSnapshot(
-                "t", new TopicZnode(new TreeMap<>(Map.of(0, one, 1, one)), ID), 0, Map.of())),
+                "t",
+                new TopicZnode(new TreeMap<>(Map.of(0, onBroker1, 1, onBroker1)), ID),
+                0,
+                Map.of())),
         Set.of());
     controller.onReassignment(T0, List.of(2));
     controller.onReassignment(second, List.of(2));

@@ -52,15 +52,16 @@ final class ControllerToBrokerQueuesTest {
    */
   @Test
   void sendsRemovalOfTopicsDeletedBeforeFailover() {
-    TopicImage gone =
+    TopicImage removedTopic =
         new TopicImage(
             "u", Uuid.ZERO, List.of(new PartitionImage(0, 1, 3, List.of(1), List.of(1), 3)));
     ControllerOutput first = controller.start(brokers(1, 2, 3), List.of(), Set.of());
-    first.removeTopic(gone);
+    first.removeTopic(removedTopic);
     queues.add(first);
     for (ControllerToBrokerQueue queue : queues.all().values()) {
       assertEquals(
-          new ControllerToBrokerQueue.UpdateMetadataBatch(List.of(), List.of(gone)), queue.next());
+          new ControllerToBrokerQueue.UpdateMetadataBatch(List.of(), List.of(removedTopic)),
+          queue.next());
     }
   }
 

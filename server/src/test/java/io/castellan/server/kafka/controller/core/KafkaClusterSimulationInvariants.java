@@ -47,22 +47,28 @@ final class KafkaClusterSimulationInvariants {
 
   /** Checks that only one broker appends as leader in each leader epoch. */
   void onAppend(Object partition, int leaderEpoch, int broker) {
-    Integer known = leaders.putIfAbsent(partition + "@" + leaderEpoch, broker);
+    Integer previousLeader = leaders.putIfAbsent(partition + "@" + leaderEpoch, broker);
     check(
-        known == null || known == broker,
+        previousLeader == null || previousLeader == broker,
         () ->
-            partition + " has two leaders in epoch " + leaderEpoch + ": " + known + ", " + broker);
+            partition
+                + " has two leaders in epoch "
+                + leaderEpoch
+                + ": "
+                + previousLeader
+                + ", "
+                + broker);
   }
 
   /** Checks that a committed record never changes at its offset. */
   void onCommitted(Object partition, long offset, long record, Supplier<String> where) {
-    Long known = committed.putIfAbsent(partition + "#" + offset, record);
+    Long previousRecord = committed.putIfAbsent(partition + "#" + offset, record);
     check(
-        known == null || known == record,
+        previousRecord == null || previousRecord == record,
         () ->
             partition
                 + " had "
-                + known
+                + previousRecord
                 + " at "
                 + offset
                 + ", and now has "

@@ -80,18 +80,18 @@ final class KafkaClusterSimulationTest {
 
   /** The simulated cluster for one seed. */
   private static final class SimulatedCluster {
-    private final SimulationEventScheduler world;
+    private final SimulationEventScheduler scheduler;
     private final SimulatedZkMetadataStore zooKeeper;
     private final Map<Integer, SimulatedBroker> brokers = new TreeMap<>();
     private final List<SimulatedIdempotentProducer> producers = new ArrayList<>();
     private final List<SimulatedPartitionConsumer> consumers = new ArrayList<>();
-    private int created;
+    private int createdTopicCount;
 
     SimulatedCluster(long seed, KafkaClusterSimulationBug injectedBug) {
-      world = new SimulationEventScheduler(seed, injectedBug);
-      zooKeeper = new SimulatedZkMetadataStore(world, new KafkaClusterSimulationInvariants());
+      scheduler = new SimulationEventScheduler(seed, injectedBug);
+      zooKeeper = new SimulatedZkMetadataStore(scheduler, new KafkaClusterSimulationInvariants());
       for (int id = 1; id <= BROKERS; id++) {
-        brokers.put(id, new SimulatedBroker(id, world, zooKeeper, brokers));
+        brokers.put(id, new SimulatedBroker(id, scheduler, zooKeeper, brokers));
       }
     }
 
@@ -100,11 +100,11 @@ final class KafkaClusterSimulationTest {
       createTopic();
       createTopic();
       scheduleFaults();
-      world.runUntil(FAULTS_MS);
+      scheduler.runUntil(FAULTS_MS);
       brokers.values().forEach(SimulatedBroker::start);
-      world.runUntil(FAULTS_MS + RECOVERY_MS / 2);
-      world.producersStopped = true;
-      world.runUntil(FAULTS_MS + RECOVERY_MS);
+      scheduler.runUntil(FAULTS_MS + RECOVERY_MS / 2);
+      scheduler.producersStopped = true;
+      scheduler.runUntil(FAULTS_MS + RECOVERY_MS);
       zooKeeper.topics.forEach(this::assertConverged);
       producers.forEach(producer -> producer.verify(leaderOf(producer.partition())));
       consumers.forEach(consumer -> consumer.verify(leaderOf(consumer.partition())));
@@ -116,24 +116,24 @@ final class KafkaClusterSimulationTest {
       createTopic();
       createTopic();
       for (int i = 0; i < 3; i++) {
-        world.runUntil(world.nowMs() + 1_000);
+        scheduler.runUntil(scheduler.nowMs() + 1_000);
         brokers.values().forEach(SimulatedBroker::losePower);
         zooKeeper.invariants.forgetRecords();
-        world.runUntil(world.nowMs() + 300);
+        scheduler.runUntil(scheduler.nowMs() + 300);
         brokers.values().forEach(SimulatedBroker::start);
       }
-      world.runUntil(world.nowMs() + RECOVERY_MS / 2);
-      world.producersStopped = true;
-      world.runUntil(world.nowMs() + RECOVERY_MS / 2);
+      scheduler.runUntil(scheduler.nowMs() + RECOVERY_MS / 2);
+      scheduler.producersStopped = true;
+      scheduler.runUntil(scheduler.nowMs() + RECOVERY_MS / 2);
       zooKeeper.topics.forEach(this::assertConverged);
     }
 
     private void scheduleFaults() {
-      world.schedule(
+      scheduler.schedule(
           10,
           250,
           () -> {
-            if (world.nowMs() < FAULTS_MS) {
+            if (scheduler.nowMs() < FAULTS_MS) {
               injectRandomEvent();
               scheduleFaults();
             }
@@ -141,11 +141,11 @@ final class KafkaClusterSimulationTest {
     }
 
     private void injectRandomEvent() {
-      SimulatedBroker broker = requireNonNull(brokers.get(1 + world.random.nextInt(BROKERS)));
-      switch (world.random.nextInt(13)) {
+      SimulatedBroker broker = requireNonNull(brokers.get(1 + scheduler.random.nextInt(BROKERS)));
+      switch (scheduler.random.nextInt(13)) {
         case 0, 1, 2 -> {
           broker.crash();
-          world.schedule(1, 600, broker::start);
+          scheduler.schedule(1, 600, broker::start);
         }
         case 3 -> broker.loseSession();
         case 4 -> createTopic();
@@ -160,8 +160,8 @@ final class KafkaClusterSimulationTest {
           SimulatedController controller = controller();
           if (controller != null && broker.up) {
             controller.execute(controller.stateMachine.onControlledShutdown(broker.id));
-            world.schedule(20, 200, broker::crash);
-            world.schedule(250, 600, broker::start);
+            scheduler.schedule(20, 200, broker::crash);
+            scheduler.schedule(250, 600, broker::start);
           }
         }
       }
@@ -177,7 +177,7 @@ final class KafkaClusterSimulationTest {
               .map(TopicZkSnapshot.VersionedState::state)
               .allMatch(state -> hasOtherSafeReplica(state, victim.id))) {
         victim.losePower();
-        world.schedule(1, 600, victim::start);
+        scheduler.schedule(1, 600, victim::start);
       }
     }
 
@@ -201,7 +201,7 @@ final class KafkaClusterSimulationTest {
       if (victim.up && controller.isActive() && !victim.equals(controller.host())) {
         controller.execute(controller.stateMachine.onControlledShutdown(victim.id));
         victim.crash();
-        world.schedule(1, 600, victim::start);
+        scheduler.schedule(1, 600, victim::start);
       }
     }
 
@@ -210,7 +210,7 @@ final class KafkaClusterSimulationTest {
       SimulatedController controller = controller();
       if (controller != null) {
         controller.execute(controller.stateMachine.onControlledShutdown(broker.id));
-        world.schedule(
+        scheduler.schedule(
             20,
             400,
             () ->
@@ -225,12 +225,12 @@ final class KafkaClusterSimulationTest {
         partitions.put(partition, TopicZnode.Assignment.of(randomReplicas()));
       }
       // Topic names are reused, so that leftovers of a deleted topic would affect its successor.
-      String name = "t" + ++created % 3;
+      String name = "t" + ++createdTopicCount % 3;
       Uuid id = new Uuid(9, zooKeeper.nextZxid());
       if (zooKeeper.createTopic(name, new TopicZnode(new TreeMap<>(partitions), id))) {
         for (int number : partitions.keySet()) {
           TopicPartition partition = new TopicPartition(name, number);
-          producers.add(new SimulatedIdempotentProducer(world, partition, id, brokers));
+          producers.add(new SimulatedIdempotentProducer(scheduler, partition, id, brokers));
           for (SimulatedConsumerIsolationLevel isolation :
               SimulatedConsumerIsolationLevel.values()) {
             consumers.add(
@@ -242,8 +242,8 @@ final class KafkaClusterSimulationTest {
 
     private List<Integer> randomReplicas() {
       List<Integer> ids = new ArrayList<>(brokers.keySet());
-      Collections.shuffle(ids, world.random);
-      return List.copyOf(ids.subList(0, 2 + world.random.nextInt(2)));
+      Collections.shuffle(ids, scheduler.random);
+      return List.copyOf(ids.subList(0, 2 + scheduler.random.nextInt(2)));
     }
 
     private void deleteTopic() {
@@ -257,8 +257,8 @@ final class KafkaClusterSimulationTest {
       SimulatedController controller = controller();
       List<TopicPartition> all = partitions();
       if (controller != null && !all.isEmpty()) {
-        TopicPartition partition = all.get(world.random.nextInt(all.size()));
-        List<Integer> target = world.chance(20) ? null : randomReplicas();
+        TopicPartition partition = all.get(scheduler.random.nextInt(all.size()));
+        List<Integer> target = scheduler.chance(20) ? null : randomReplicas();
         controller.execute(controller.stateMachine.onReassignment(partition, target));
       }
     }
@@ -281,13 +281,13 @@ final class KafkaClusterSimulationTest {
 
     private List<TopicPartition> partitions() {
       return zooKeeper.states.keySet().stream()
-          .sorted((one, other) -> one.toString().compareTo(other.toString()))
+          .sorted((first, second) -> first.toString().compareTo(second.toString()))
           .toList();
     }
 
     private @Nullable SimulatedPartitionReplica leaderOf(TopicPartition partition) {
-      TopicZkSnapshot.VersionedState failure = zooKeeper.states.get(partition);
-      SimulatedBroker leader = failure == null ? null : brokers.get(failure.state().leader());
+      TopicZkSnapshot.VersionedState stored = zooKeeper.states.get(partition);
+      SimulatedBroker leader = stored == null ? null : brokers.get(stored.state().leader());
       return leader == null ? null : leader.replicas().get(partition);
     }
 
@@ -298,9 +298,9 @@ final class KafkaClusterSimulationTest {
           .forEach(
               (number, assignment) -> {
                 TopicPartition partition = new TopicPartition(name, number);
-                TopicZkSnapshot.VersionedState failure = zooKeeper.states.get(partition);
+                TopicZkSnapshot.VersionedState stored = zooKeeper.states.get(partition);
                 PartitionStateZnode state =
-                    requireNonNull(failure, partition + " never had a leader").state();
+                    requireNonNull(stored, partition + " never had a leader").state();
                 check(
                     !assignment.isBeingReassigned(),
                     partition + " is still being reassigned: " + assignment);
@@ -308,7 +308,7 @@ final class KafkaClusterSimulationTest {
                     new HashSet<>(state.isr()).equals(new HashSet<>(assignment.replicas())),
                     partition
                         + " has an incomplete ISR: "
-                        + failure
+                        + stored
                         + ", assigned to "
                         + assignment
                         + brokers.values().stream()

@@ -23,7 +23,7 @@ final class SimulatedBroker {
   private static final int FETCH_TIMEOUT_MS = 40;
 
   final int id;
-  private final SimulationEventScheduler world;
+  private final SimulationEventScheduler scheduler;
   private final SimulatedZkMetadataStore zooKeeper;
   private final Map<Integer, SimulatedBroker> brokers;
   private final Map<TopicPartition, SimulatedPartitionReplica> replicas =
@@ -56,19 +56,19 @@ final class SimulatedBroker {
 
   SimulatedBroker(
       int id,
-      SimulationEventScheduler world,
+      SimulationEventScheduler scheduler,
       SimulatedZkMetadataStore zooKeeper,
       Map<Integer, SimulatedBroker> brokers) {
     this.id = id;
-    this.world = world;
+    this.scheduler = scheduler;
     this.zooKeeper = zooKeeper;
     this.brokers = brokers;
-    this.toController = world.new FifoChannel(10);
-    this.legacy = world.chance(40);
+    this.toController = scheduler.new FifoChannel(10);
+    this.legacy = scheduler.chance(40);
   }
 
-  private static int compare(TopicPartition entry, TopicPartition other) {
-    return entry.toString().compareTo(other.toString());
+  private static int compare(TopicPartition first, TopicPartition second) {
+    return first.toString().compareTo(second.toString());
   }
 
   Map<TopicPartition, SimulatedPartitionReplica> replicas() {
@@ -83,7 +83,7 @@ final class SimulatedBroker {
   void start() {
     if (!up) {
       up = true;
-      world.trace("broker " + id + " starts");
+      scheduler.trace("broker " + id + " starts");
       controllerEpoch = 0;
       dataLossReported = false;
       registerInNewSession();
@@ -100,10 +100,10 @@ final class SimulatedBroker {
             zooKeeper.register(
                 id,
                 possibleDataLoss
-                    && world.injectedBug != KafkaClusterSimulationBug.HIDES_UNCLEAN_SHUTDOWN),
-        registered -> {
+                    && scheduler.injectedBug != KafkaClusterSimulationBug.HIDES_UNCLEAN_SHUTDOWN),
+        brokerEpoch -> {
           if (session == opened) {
-            epoch = registered;
+            epoch = brokerEpoch;
             runForController();
           }
         });
@@ -126,10 +126,11 @@ final class SimulatedBroker {
     long brokerEpoch = epoch;
     currentSession.call(
         () -> zooKeeper.elect(id, brokerEpoch),
-        elected -> {
-          if (elected > 0 && session == currentSession && up) {
+        wonEpoch -> {
+          if (wonEpoch > 0 && session == currentSession && up) {
             controller =
-                new SimulatedController(this, elected, zooKeeper, currentSession, world, brokers);
+                new SimulatedController(
+                    this, wonEpoch, zooKeeper, currentSession, scheduler, brokers);
             controller.start();
           }
         });
@@ -142,7 +143,7 @@ final class SimulatedBroker {
   void crash() {
     if (up) {
       stopProcess();
-      replicas.values().forEach(replica -> replica.onCrash(world.random));
+      replicas.values().forEach(replica -> replica.onCrash(scheduler.random));
     }
   }
 
@@ -162,16 +163,16 @@ final class SimulatedBroker {
   /** Kills the machine, which loses unflushed data. */
   void losePower() {
     if (up) {
-      world.trace("broker " + id + " loses power");
+      scheduler.trace("broker " + id + " loses power");
       stopProcess();
       possibleDataLoss = true;
-      replicas.values().forEach(replica -> replica.onPowerLoss(world.random));
+      replicas.values().forEach(replica -> replica.onPowerLoss(scheduler.random));
     }
   }
 
   private void stopProcess() {
     up = false;
-    world.trace("broker " + id + " crashes");
+    scheduler.trace("broker " + id + " crashes");
     stopController();
     long previousEpoch = epoch;
     SimulatedZkMetadataStore.Session lost = session;
@@ -180,7 +181,7 @@ final class SimulatedBroker {
     if (lost != null) {
       lost.expire();
     }
-    world.schedule(0, 200, () -> zooKeeper.unregister(id, previousEpoch));
+    scheduler.schedule(0, 200, () -> zooKeeper.unregister(id, previousEpoch));
   }
 
   /** Expires the session of the running broker, which notices only after a delay. */
@@ -189,10 +190,10 @@ final class SimulatedBroker {
     if (!up || lost == null) {
       return;
     }
-    world.trace("broker " + id + " loses its session");
+    scheduler.trace("broker " + id + " loses its session");
     lost.expire();
     zooKeeper.unregister(id, epoch);
-    world.schedule(
+    scheduler.schedule(
         1,
         300,
         () -> {
@@ -216,20 +217,24 @@ final class SimulatedBroker {
    * @return the error code of each partition, or null if the whole request was rejected as stale
    */
   @Nullable Map<TopicPartition, ErrorCode> receive(
-      int fromId, int fromEpoch, long forEpoch, ControllerToBrokerQueue.QueuedRequest request) {
-    if ((fromEpoch < controllerEpoch || forEpoch < epoch)
-        && world.injectedBug != KafkaClusterSimulationBug.ACCEPTS_STALE_CONTROLLER) {
+      int senderId,
+      int senderEpoch,
+      long brokerEpoch,
+      ControllerToBrokerQueue.QueuedRequest request) {
+    if ((senderEpoch < controllerEpoch || brokerEpoch < epoch)
+        && scheduler.injectedBug != KafkaClusterSimulationBug.ACCEPTS_STALE_CONTROLLER) {
       return null;
     }
-    controllerEpoch = fromEpoch;
-    controllerId = fromId;
-    if (possibleDataLoss && !dataLossReported && forEpoch == epoch) {
+    controllerEpoch = senderEpoch;
+    controllerId = senderId;
+    if (possibleDataLoss && !dataLossReported && brokerEpoch == epoch) {
       dataLossReported = true;
-      world.schedule(
+      scheduler.schedule(
           DATA_LOSS_FLAG_CLEAR_MS, DATA_LOSS_FLAG_CLEAR_MS, () -> clearDataLossFlag(incarnation));
     }
     if (!(request instanceof ControllerToBrokerQueue.UpdateMetadataBatch)) {
-      world.trace("broker " + id + " receives from " + fromId + "@" + fromEpoch + ": " + request);
+      scheduler.trace(
+          "broker " + id + " receives from " + senderId + "@" + senderEpoch + ": " + request);
     }
     Map<TopicPartition, ErrorCode> errors = new HashMap<>();
     if (request instanceof ControllerToBrokerQueue.LeaderAndIsrBatch leaderAndIsr) {
@@ -269,8 +274,8 @@ final class SimulatedBroker {
     if (update.state().leaderEpoch() <= replica.leaderEpoch) {
       return ErrorCode.STALE_CONTROLLER_EPOCH;
     }
-    boolean truncates = world.injectedBug != KafkaClusterSimulationBug.DOES_NOT_TRUNCATE;
-    replica.applyLeaderAndIsr(update, id, truncates, world.nowMs());
+    boolean truncates = scheduler.injectedBug != KafkaClusterSimulationBug.DOES_NOT_TRUNCATE;
+    replica.applyLeaderAndIsr(update, id, truncates, scheduler.nowMs());
     return ErrorCode.NONE;
   }
 
@@ -291,7 +296,7 @@ final class SimulatedBroker {
   }
 
   private void tick(int expectedIncarnation) {
-    world.schedule(
+    scheduler.schedule(
         1,
         TICK_MS,
         () -> {
@@ -303,23 +308,23 @@ final class SimulatedBroker {
   }
 
   private void tickReplica(TopicPartition partition, SimulatedPartitionReplica replica) {
-    if (world.chance(20)) {
+    if (scheduler.chance(20)) {
       replica.flush();
     }
     if (replica.leader == id) {
-      if (!world.producersStopped && world.chance(30)) {
+      if (!scheduler.producersStopped && scheduler.chance(30)) {
         append(partition, replica, SimulatedIdempotentProducer.unsequencedRecord(id, ++records));
       }
       requestIsrChange(
-          partition, replica, replica.replicas.maybeShrinkIsr(replica.log.logEndOffset(), now()));
+          partition, replica, replica.isrTracker.maybeShrinkIsr(replica.log.logEndOffset(), now()));
       advanceHighWatermark(partition, replica);
-    } else if (replica.sync != null) {
-      follow(partition, replica, replica.sync);
+    } else if (replica.fetchState != null) {
+      follow(partition, replica, replica.fetchState);
     }
   }
 
   private long now() {
-    return world.nowMs();
+    return scheduler.nowMs();
   }
 
   private void append(TopicPartition partition, SimulatedPartitionReplica replica, long record) {
@@ -340,7 +345,7 @@ final class SimulatedBroker {
     if (!up
         || replica.leader != id
         || !replica.equals(replicas.get(partition))
-        || replica.replicas.isr().size() < SimulatedPartitionReplica.MIN_ISR) {
+        || replica.isrTracker.isr().size() < SimulatedPartitionReplica.MIN_ISR) {
       return -1;
     }
     List<InMemoryReplicaLog.Entry> entries = replica.log.entries();
@@ -350,7 +355,7 @@ final class SimulatedBroker {
       lastSequencedIndex--;
     }
     long last = lastSequencedIndex < 0 ? 0 : entries.get(lastSequencedIndex).value();
-    if (record == last && world.injectedBug != KafkaClusterSimulationBug.IGNORES_SEQUENCES) {
+    if (record == last && scheduler.injectedBug != KafkaClusterSimulationBug.IGNORES_SEQUENCES) {
       return lastSequencedIndex;
     }
     if (record > last + 1 || record < last) {
@@ -365,7 +370,7 @@ final class SimulatedBroker {
   private void advanceHighWatermark(TopicPartition partition, SimulatedPartitionReplica replica) {
     long previousHighWatermark = replica.log.highWatermark();
     replica.log.highWatermark(
-        replica.replicas.highWatermark(
+        replica.isrTracker.highWatermark(
             previousHighWatermark,
             replica.log.logEndOffset(),
             SimulatedPartitionReplica.MIN_ISR,
@@ -392,10 +397,11 @@ final class SimulatedBroker {
     if (change == null || !up || !replica.equals(replicas.get(partition))) {
       return;
     }
-    SimulatedBroker other = brokers.get(controllerId);
-    SimulatedController remote = other == null ? null : other.controller;
+    SimulatedBroker controllerBroker = brokers.get(controllerId);
+    SimulatedController activeController =
+        controllerBroker == null ? null : controllerBroker.controller;
     int attempt = ++replica.isrChangeAttempts;
-    world.trace(
+    scheduler.trace(
         "broker "
             + id
             + " requests from controller "
@@ -404,7 +410,7 @@ final class SimulatedBroker {
             + change
             + " with "
             + replica);
-    if (remote != null && !world.chance(5)) {
+    if (activeController != null && !scheduler.chance(5)) {
       long brokerEpoch = epoch;
       IsrChangeRequest request =
           new IsrChangeRequest(
@@ -418,20 +424,20 @@ final class SimulatedBroker {
               legacy);
       toController.send(
           () ->
-              remote.alterPartition(
+              activeController.alterPartition(
                   request,
                   brokerEpoch,
                   result -> onIsrChangeResponse(partition, replica, change, attempt, result)));
     }
-    if (world.injectedBug == KafkaClusterSimulationBug.IGNORES_PENDING_ISR) {
-      replica.replicas.onRejected(change, now());
+    if (scheduler.injectedBug == KafkaClusterSimulationBug.IGNORES_PENDING_ISR) {
+      replica.isrTracker.onRejected(change, now());
     }
-    world.schedule(
+    scheduler.schedule(
         ISR_CHANGE_TIMEOUT_MS,
         ISR_CHANGE_TIMEOUT_MS,
         () -> {
-          if (up && attempt == replica.isrChangeAttempts && replica.replicas.isPending(change)) {
-            replica.replicas.onOutcomeUnknown(now());
+          if (up && attempt == replica.isrChangeAttempts && replica.isrTracker.isPending(change)) {
+            replica.isrTracker.onOutcomeUnknown(now());
             retryIsrChange(partition, replica, change);
           }
         });
@@ -439,7 +445,7 @@ final class SimulatedBroker {
 
   private void retryIsrChange(
       TopicPartition partition, SimulatedPartitionReplica replica, IsrChange change) {
-    if (replica.replicas.isPending(change)) {
+    if (replica.isrTracker.isPending(change)) {
       requestIsrChange(partition, replica, change);
     }
   }
@@ -454,11 +460,11 @@ final class SimulatedBroker {
       IsrChange change,
       int attempt,
       IsrChangeResult result) {
-    if (world.chance(5)) {
+    if (scheduler.chance(5)) {
       return; // The response is lost.
     }
     int expectedIncarnation = incarnation();
-    world.schedule(
+    scheduler.schedule(
         1,
         10,
         () -> {
@@ -467,18 +473,20 @@ final class SimulatedBroker {
               || attempt != replica.isrChangeAttempts) {
             return;
           }
-          world.trace("broker " + id + " got " + result + " for " + change);
+          scheduler.trace("broker " + id + " got " + result + " for " + change);
           PartitionStateZnode state = result.state();
           if (legacy && result.error() != ErrorCode.NONE) {
             replica.isrChangeAttempts++;
           } else if (result.error() == ErrorCode.NONE && state != null && state.leader() == id) {
-            replica.replicas.onCommitted(state.leaderEpoch(), state.isr(), result.partitionEpoch());
+            replica.isrTracker.onCommitted(
+                state.leaderEpoch(), state.isr(), result.partitionEpoch());
           } else if (result.error() == ErrorCode.INELIGIBLE_REPLICA
-              && !replica.replicas.onRejected(change, now())) {
+              && !replica.isrTracker.onRejected(change, now())) {
             // Incrementing the attempt cancels its timeout. The rejection is not conclusive, so
             // retry.
             replica.isrChangeAttempts++;
-            world.schedule(RETRY_MS, RETRY_MS, () -> retryIsrChange(partition, replica, change));
+            scheduler.schedule(
+                RETRY_MS, RETRY_MS, () -> retryIsrChange(partition, replica, change));
             // After any other response, the leader waits for an update from this or a newer
             // controller.
           }
@@ -486,21 +494,25 @@ final class SimulatedBroker {
   }
 
   private void follow(
-      TopicPartition partition, SimulatedPartitionReplica replica, FollowerFetchStateMachine sync) {
+      TopicPartition partition,
+      SimulatedPartitionReplica replica,
+      FollowerFetchStateMachine fetchState) {
     SimulatedBroker leader = brokers.get(replica.leader);
     if (leader == null || replica.fetchDeadlineMs > now()) {
       return;
     }
-    FollowerFetchStateMachine.Step step = sync.next();
+    FollowerFetchStateMachine.Step step = fetchState.next();
     if (step instanceof FollowerFetchStateMachine.Fetch fetch) {
       replica.fetchDeadlineMs = now() + FETCH_TIMEOUT_MS;
-      if (!world.chance(3)) {
-        int inEpoch = replica.leaderEpoch;
+      if (!scheduler.chance(3)) {
+        int leaderEpoch = replica.leaderEpoch;
         long brokerEpoch = epoch;
-        world.schedule(
+        scheduler.schedule(
             1,
             8,
-            () -> leader.serveFetch(partition, replica, sync, fetch, this, inEpoch, brokerEpoch));
+            () ->
+                leader.serveFetch(
+                    partition, replica, fetchState, fetch, this, leaderEpoch, brokerEpoch));
       }
       return;
     }
@@ -511,52 +523,53 @@ final class SimulatedBroker {
           partition + ": " + id + " truncates committed records");
       replica.log.truncate(truncate.offset());
     }
-    sync.onTruncated();
+    fetchState.onTruncated();
   }
 
   private void serveFetch(
       TopicPartition partition,
       SimulatedPartitionReplica followerReplica,
-      FollowerFetchStateMachine sync,
+      FollowerFetchStateMachine fetchState,
       FollowerFetchStateMachine.Fetch fetch,
       SimulatedBroker follower,
-      int inEpoch,
+      int leaderEpoch,
       long followerEpoch) {
     SimulatedPartitionReplica leaderReplica = replicas.get(partition);
     if (!up
         || leaderReplica == null
         || leaderReplica.leader != id
-        || leaderReplica.leaderEpoch != inEpoch
+        || leaderReplica.leaderEpoch != leaderEpoch
         || !leaderReplica.topicId.equals(followerReplica.topicId)) {
       return;
     }
     long logEndOffset = leaderReplica.log.logEndOffset();
     if (fetch.lastEpoch() != LeaderEpochEndOffset.UNDEFINED_EPOCH) {
-      LeaderEpochEndOffset remote = leaderReplica.log.endOffsetForEpoch(fetch.lastEpoch());
-      if (remote.endOffset() == LeaderEpochEndOffset.UNDEFINED_OFFSET
-          || remote.epoch() < fetch.lastEpoch()
-          || remote.endOffset() < fetch.offset()) {
-        follower.deliverFetchResponse(followerReplica, sync, () -> sync.onDiverging(remote));
+      LeaderEpochEndOffset epochEndOffset = leaderReplica.log.endOffsetForEpoch(fetch.lastEpoch());
+      if (epochEndOffset.endOffset() == LeaderEpochEndOffset.UNDEFINED_OFFSET
+          || epochEndOffset.epoch() < fetch.lastEpoch()
+          || epochEndOffset.endOffset() < fetch.offset()) {
+        follower.deliverFetchResponse(
+            followerReplica, fetchState, () -> fetchState.onDiverging(epochEndOffset));
         return;
       }
     }
     if (fetch.offset() > logEndOffset) {
       follower.deliverFetchResponse(
-          followerReplica, sync, () -> sync.onOutOfRange(0, logEndOffset));
+          followerReplica, fetchState, () -> fetchState.onOutOfRange(0, logEndOffset));
       return;
     }
-    leaderReplica.replicas.onFetch(
+    leaderReplica.isrTracker.onFetch(
         follower.id, fetch.offset(), 0, followerEpoch, logEndOffset, now());
     requestIsrChange(
         partition,
         leaderReplica,
-        leaderReplica.replicas.maybeExpandIsr(follower.id, leaderReplica.log.highWatermark()));
+        leaderReplica.isrTracker.maybeExpandIsr(follower.id, leaderReplica.log.highWatermark()));
     List<InMemoryReplicaLog.Entry> newEntries =
         List.copyOf(leaderReplica.log.entries().subList((int) fetch.offset(), (int) logEndOffset));
     long highWatermark = leaderReplica.log.highWatermark();
     follower.deliverFetchResponse(
         followerReplica,
-        sync,
+        fetchState,
         () -> {
           if (followerReplica.log.logEndOffset() == fetch.offset()) {
             newEntries.forEach(followerReplica.log::append);
@@ -567,12 +580,12 @@ final class SimulatedBroker {
   }
 
   private void deliverFetchResponse(
-      SimulatedPartitionReplica replica, FollowerFetchStateMachine sync, Runnable response) {
-    world.schedule(
+      SimulatedPartitionReplica replica, FollowerFetchStateMachine fetchState, Runnable response) {
+    scheduler.schedule(
         1,
         8,
         () -> {
-          if (sync.equals(replica.sync)) {
+          if (fetchState.equals(replica.fetchState)) {
             replica.fetchDeadlineMs = 0;
             response.run();
           }

@@ -23,7 +23,7 @@ final class SimulatedController {
   private final int incarnation;
   private final SimulatedZkMetadataStore zooKeeper;
   private final SimulatedZkMetadataStore.Session session;
-  private final SimulationEventScheduler world;
+  private final SimulationEventScheduler scheduler;
   private final Map<Integer, SimulatedBroker> brokers;
   private final SimulationEventScheduler.FifoChannel localChannel;
   private final ControllerToBrokerQueues queues;
@@ -38,16 +38,16 @@ final class SimulatedController {
       int epoch,
       SimulatedZkMetadataStore zooKeeper,
       SimulatedZkMetadataStore.Session session,
-      SimulationEventScheduler world,
+      SimulationEventScheduler scheduler,
       Map<Integer, SimulatedBroker> brokers) {
     this.host = host;
     this.epoch = epoch;
     this.incarnation = host.incarnation();
     this.zooKeeper = zooKeeper;
     this.session = session;
-    this.world = world;
+    this.scheduler = scheduler;
     this.brokers = brokers;
-    this.localChannel = world.new FifoChannel(3);
+    this.localChannel = scheduler.new FifoChannel(3);
     this.queues = new ControllerToBrokerQueues(host.id);
     this.stateMachine =
         new ControllerStateMachine(
@@ -56,7 +56,7 @@ final class SimulatedController {
                 epoch,
                 true,
                 true,
-                topic -> world.injectedBug == KafkaClusterSimulationBug.UNCLEAN_ELECTION,
+                topic -> scheduler.injectedBug == KafkaClusterSimulationBug.UNCLEAN_ELECTION,
                 (topic, replicas) -> SimulatedPartitionReplica.MIN_ISR,
                 () -> new Uuid(5, zooKeeper.nextZxid())));
   }
@@ -71,10 +71,11 @@ final class SimulatedController {
                 Map.copyOf(zooKeeper.brokers),
                 zooKeeper.read(zooKeeper.topicNames()),
                 Set.copyOf(zooKeeper.deleteRequests)),
-        all -> {
+        snapshot -> {
           if (!stopped) {
             started = true;
-            execute(stateMachine.start(all.brokers(), all.topics(), all.deletions()));
+            execute(
+                stateMachine.start(snapshot.brokers(), snapshot.topics(), snapshot.deletions()));
             onEvent("brokers");
             onEvent("topics");
           }
@@ -101,7 +102,7 @@ final class SimulatedController {
       case "brokers" ->
           session.call(
               () -> Map.copyOf(zooKeeper.brokers),
-              all -> execute(stateMachine.onBrokersChanged(all)));
+              liveBrokers -> execute(stateMachine.onBrokersChanged(liveBrokers)));
       case "topics" -> readTopics();
       case "deletions" ->
           session.call(
@@ -199,26 +200,26 @@ final class SimulatedController {
    */
   private void send(
       int id,
-      long forEpoch,
+      long brokerEpoch,
       ControllerToBrokerQueue queue,
       ControllerToBrokerQueue.QueuedRequest request) {
-    SimulatedBroker to = brokers.get(id);
-    if (host.incarnation() != incarnation || queues.all().get(id) != queue || to == null) {
+    SimulatedBroker target = brokers.get(id);
+    if (host.incarnation() != incarnation || queues.all().get(id) != queue || target == null) {
       return;
     }
-    world.schedule(
+    scheduler.schedule(
         1,
-        world.chance(10) ? 80 : 8,
+        scheduler.chance(10) ? 80 : 8,
         () -> {
-          boolean lost = !to.isListening() || world.chance(5);
+          boolean lost = !target.isListening() || scheduler.chance(5);
           Map<TopicPartition, ErrorCode> errors =
-              lost ? null : to.receive(host.id, epoch, forEpoch, request);
-          world.schedule(
+              lost ? null : target.receive(host.id, epoch, brokerEpoch, request);
+          scheduler.schedule(
               1,
               8,
               () -> {
-                if (lost || world.chance(5)) {
-                  send(id, forEpoch, queue, request);
+                if (lost || scheduler.chance(5)) {
+                  send(id, brokerEpoch, queue, request);
                 } else if (!stopped) {
                   onResponse(id, request, errors);
                   queuesInFlight.remove(queue);
@@ -251,7 +252,8 @@ final class SimulatedController {
       } else if (write instanceof ControllerZnodeWrite.CreateStates create) {
         create
             .states()
-            .forEach((number, state) -> create(new TopicPartition(create.topic(), number), state));
+            .forEach(
+                (number, state) -> createState(new TopicPartition(create.topic(), number), state));
       } else if (write instanceof ControllerZnodeWrite.SetTopic set) {
         fencedWrite(
             () -> zooKeeper.setTopic(set.topic(), set.znode(), set.version()),
@@ -271,21 +273,21 @@ final class SimulatedController {
               execute(stateMachine.onTopicDeleted(delete.topic()));
               readTopics();
             });
-      } else if (write instanceof ControllerZnodeWrite.RemoveDeleteRequest drop) {
-        fencedWrite(() -> zooKeeper.deleteRequests.remove(drop.topic()), done -> {});
+      } else if (write instanceof ControllerZnodeWrite.RemoveDeleteRequest remove) {
+        fencedWrite(() -> zooKeeper.deleteRequests.remove(remove.topic()), done -> {});
       }
     }
     if (!sets.isEmpty()) {
-      set(sets);
+      setStates(sets);
     }
   }
 
-  private void set(List<ControllerZnodeWrite.SetState> sets) {
-    if (world.injectedBug == KafkaClusterSimulationBug.NOTIFIES_BEFORE_WRITE) {
+  private void setStates(List<ControllerZnodeWrite.SetState> sets) {
+    if (scheduler.injectedBug == KafkaClusterSimulationBug.NOTIFIES_BEFORE_WRITE) {
       Map<TopicPartition, Integer> versions = new HashMap<>();
       sets.forEach(set -> versions.put(set.topicPartition(), set.version() + 1));
       fencedWrite(() -> zooKeeper.write(sets), ignored -> {});
-      world.schedule(0, 0, () -> execute(stateMachine.onStatesWritten(versions)));
+      scheduler.schedule(0, 0, () -> execute(stateMachine.onStatesWritten(versions)));
       return;
     }
     fencedWrite(
@@ -294,26 +296,26 @@ final class SimulatedController {
           if (!versions.isEmpty()) {
             execute(stateMachine.onStatesWritten(versions));
           } else if (sets.size() > 1) {
-            sets.forEach(set -> set(List.of(set)));
+            sets.forEach(set -> setStates(List.of(set)));
           } else {
-            conflict(sets.get(0).topicPartition());
+            onConflict(sets.get(0).topicPartition());
           }
         });
   }
 
-  private void create(TopicPartition partition, PartitionStateZnode state) {
+  private void createState(TopicPartition partition, PartitionStateZnode state) {
     fencedWrite(
         () -> zooKeeper.create(partition, state),
         created -> {
           if (created) {
             execute(stateMachine.onStateWritten(partition, 0));
           } else {
-            conflict(partition);
+            onConflict(partition);
           }
         });
   }
 
-  private void conflict(TopicPartition partition) {
+  private void onConflict(TopicPartition partition) {
     session.call(
         () -> zooKeeper.states.get(partition),
         found -> {
@@ -341,7 +343,7 @@ final class SimulatedController {
     session.call(
         () ->
             zooKeeper.controllerEpoch == epoch
-                    || world.injectedBug == KafkaClusterSimulationBug.UNFENCED_CONTROLLER_WRITES
+                    || scheduler.injectedBug == KafkaClusterSimulationBug.UNFENCED_CONTROLLER_WRITES
                 ? new Object[] {checkedWrite(write)}
                 : new Object[0],
         result -> {

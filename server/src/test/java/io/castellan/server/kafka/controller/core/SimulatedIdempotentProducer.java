@@ -24,7 +24,7 @@ final class SimulatedIdempotentProducer {
 
   private static final int RECORDS_PER_TRANSACTION = 5;
 
-  private final SimulationEventScheduler world;
+  private final SimulationEventScheduler scheduler;
   private final TopicPartition partition;
   private final Object topicId;
   private final Map<Integer, SimulatedBroker> brokers;
@@ -32,11 +32,11 @@ final class SimulatedIdempotentProducer {
   private int attempts;
 
   SimulatedIdempotentProducer(
-      SimulationEventScheduler world,
+      SimulationEventScheduler scheduler,
       TopicPartition partition,
       Object topicId,
       Map<Integer, SimulatedBroker> brokers) {
-    this.world = world;
+    this.scheduler = scheduler;
     this.partition = partition;
     this.topicId = topicId;
     this.brokers = brokers;
@@ -72,18 +72,18 @@ final class SimulatedIdempotentProducer {
   }
 
   private void send() {
-    if (world.producersStopped) {
+    if (scheduler.producersStopped) {
       return;
     }
     int attempt = ++attempts;
     for (SimulatedBroker broker : brokers.values()) {
       SimulatedPartitionReplica replica = broker.replicas().get(partition);
       if (replica != null && replica.leader == broker.id && replica.topicId.equals(topicId)) {
-        world.schedule(1, 10, () -> deliver(broker, replica, attempt));
+        scheduler.schedule(1, 10, () -> deliver(broker, replica, attempt));
         break;
       }
     }
-    world.schedule(
+    scheduler.schedule(
         TIMEOUT_MS,
         TIMEOUT_MS,
         () -> {
@@ -111,9 +111,9 @@ final class SimulatedIdempotentProducer {
       return;
     }
     if (replica.log.highWatermark() <= offset) {
-      world.schedule(5, 5, () -> awaitAck(broker, replica, leaderEpoch, offset, attempt));
-    } else if (!world.chance(10)) {
-      world.schedule(
+      scheduler.schedule(5, 5, () -> awaitAck(broker, replica, leaderEpoch, offset, attempt));
+    } else if (!scheduler.chance(10)) {
+      scheduler.schedule(
           1,
           5,
           () -> {

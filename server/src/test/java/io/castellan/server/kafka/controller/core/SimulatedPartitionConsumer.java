@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedPartitionConsumer {
   private static final int POLL_MS = 40;
 
-  private final SimulationEventScheduler world;
+  private final SimulationEventScheduler scheduler;
   private final SimulatedZkMetadataStore zooKeeper;
   private final TopicPartition partition;
   private final Object topicId;
@@ -37,7 +37,7 @@ final class SimulatedPartitionConsumer {
       Object topicId,
       Map<Integer, SimulatedBroker> brokers,
       SimulatedConsumerIsolationLevel isolation) {
-    this.world = zooKeeper.world;
+    this.scheduler = zooKeeper.scheduler;
     this.zooKeeper = zooKeeper;
     this.partition = partition;
     this.topicId = topicId;
@@ -51,7 +51,7 @@ final class SimulatedPartitionConsumer {
   }
 
   private void poll() {
-    world.schedule(
+    scheduler.schedule(
         1,
         POLL_MS,
         () -> {
@@ -61,7 +61,7 @@ final class SimulatedPartitionConsumer {
             List<SimulatedBroker> candidates =
                 brokers.values().stream().filter(this::canFetchFrom).toList();
             if (!candidates.isEmpty()) {
-              fetchFrom(candidates.get(world.random.nextInt(candidates.size())));
+              fetchFrom(candidates.get(scheduler.random.nextInt(candidates.size())));
             }
             poll();
           }
@@ -85,7 +85,7 @@ final class SimulatedPartitionConsumer {
       check(
           position <= entries.size(),
           () -> this + " has read more than the leader " + broker.id + " has");
-      Long endOffset = replica.reportedEndOffset(isolation, world.injectedBug);
+      Long endOffset = replica.reportedEndOffset(isolation, scheduler.injectedBug);
       if (endOffset != null) {
         check(
             endOffset >= lastEndOffset,
@@ -93,7 +93,7 @@ final class SimulatedPartitionConsumer {
         lastEndOffset = endOffset;
       }
     }
-    long limit = isolation.readableEndOffset(replica.log, world.injectedBug);
+    long limit = isolation.readableEndOffset(replica.log, scheduler.injectedBug);
     for (; position < limit; position++) {
       long record = entries.get((int) position).value();
       zooKeeper.invariants.onCommitted(

@@ -22,14 +22,14 @@ final class SimulatedPartitionReplica {
 
   final Uuid topicId;
   final InMemoryReplicaLog log = new InMemoryReplicaLog();
-  final IsrAndHighWatermarkTracker replicas;
+  final IsrAndHighWatermarkTracker isrTracker;
   int leader = PartitionImage.NO_LEADER;
   int leaderEpoch = -1;
 
   /**
    * The follower's fetch and truncation state, or null if this replica is not following a leader.
    */
-  @Nullable FollowerFetchStateMachine sync;
+  @Nullable FollowerFetchStateMachine fetchState;
 
   /** The time at which an outstanding fetch times out. */
   long fetchDeadlineMs;
@@ -42,9 +42,10 @@ final class SimulatedPartitionReplica {
   /** The log end offset when this replica became leader. */
   private long epochStartOffset;
 
-  SimulatedPartitionReplica(int self, Uuid topicId) {
+  SimulatedPartitionReplica(int brokerId, Uuid topicId) {
     this.topicId = topicId;
-    this.replicas = new IsrAndHighWatermarkTracker(self, LAG_LIMIT_MS, IsrEligibility.ALLOW_ALL);
+    this.isrTracker =
+        new IsrAndHighWatermarkTracker(brokerId, LAG_LIMIT_MS, IsrEligibility.ALLOW_ALL);
   }
 
   void flush() {
@@ -68,20 +69,20 @@ final class SimulatedPartitionReplica {
   /** Stops leading or following. */
   void stop() {
     leader = PartitionImage.NO_LEADER;
-    sync = null;
+    fetchState = null;
     fetchDeadlineMs = 0;
-    replicas.resign();
+    isrTracker.resign();
   }
 
-  void applyLeaderAndIsr(LeaderAndIsrUpdate update, int self, boolean truncates, long nowMs) {
+  void applyLeaderAndIsr(LeaderAndIsrUpdate update, int brokerId, boolean truncates, long nowMs) {
     leader = update.state().leader();
     leaderEpoch = update.state().leaderEpoch();
-    sync = null;
+    fetchState = null;
     fetchDeadlineMs = 0;
-    if (leader == self) {
+    if (leader == brokerId) {
       log.assignEpoch(leaderEpoch);
       epochStartOffset = log.logEndOffset();
-      replicas.becomeLeader(
+      isrTracker.becomeLeader(
           new InitialLeaderPartitionState(
               leaderEpoch,
               update.partitionEpoch(),
@@ -91,8 +92,8 @@ final class SimulatedPartitionReplica {
           log.logEndOffset(),
           nowMs);
     } else {
-      replicas.resign();
-      sync = leader < 0 ? null : new FollowerFetchStateMachine(truncates, log);
+      isrTracker.resign();
+      fetchState = leader < 0 ? null : new FollowerFetchStateMachine(truncates, log);
     }
   }
 
@@ -114,9 +115,9 @@ final class SimulatedPartitionReplica {
         "[leader=%d epoch=%d version=%d isr=%s pendingIsr=%s end=%d hw=%d]",
         leader,
         leaderEpoch,
-        replicas.partitionEpoch(),
-        replicas.isr(),
-        replicas.pendingChange(),
+        isrTracker.partitionEpoch(),
+        isrTracker.isr(),
+        isrTracker.pendingChange(),
         log.logEndOffset(),
         log.highWatermark());
   }

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 
 /** A simulated ZooKeeper with the state that brokers and controllers store, and their sessions. */
 final class SimulatedZkMetadataStore {
-  final SimulationEventScheduler world;
+  final SimulationEventScheduler scheduler;
   final KafkaClusterSimulationInvariants invariants;
   final Map<Integer, BrokerImage> brokers = new TreeMap<>();
   final Map<String, TopicZkSnapshot> topics = new TreeMap<>();
@@ -30,8 +30,8 @@ final class SimulatedZkMetadataStore {
   private final List<Consumer<Object>> watchers = new ArrayList<>();
 
   SimulatedZkMetadataStore(
-      SimulationEventScheduler world, KafkaClusterSimulationInvariants invariants) {
-    this.world = world;
+      SimulationEventScheduler scheduler, KafkaClusterSimulationInvariants invariants) {
+    this.scheduler = scheduler;
     this.invariants = invariants;
   }
 
@@ -52,8 +52,8 @@ final class SimulatedZkMetadataStore {
    * expires.
    */
   final class Session {
-    private final SimulationEventScheduler.FifoChannel toServer = world.new FifoChannel(8);
-    private final SimulationEventScheduler.FifoChannel toClient = world.new FifoChannel(8);
+    private final SimulationEventScheduler.FifoChannel toServer = scheduler.new FifoChannel(8);
+    private final SimulationEventScheduler.FifoChannel toClient = scheduler.new FifoChannel(8);
     private final Consumer<Object> watcher;
     private boolean expired;
 
@@ -130,7 +130,7 @@ final class SimulatedZkMetadataStore {
     }
     controller = id;
     controllerOwner = epoch;
-    world.trace("controller is broker " + id + "@" + (controllerEpoch + 1));
+    scheduler.trace("controller is broker " + id + "@" + (controllerEpoch + 1));
     return ++controllerEpoch;
   }
 
@@ -169,7 +169,7 @@ final class SimulatedZkMetadataStore {
         states.get(partition),
         state);
     states.put(partition, new TopicZkSnapshot.VersionedState(state, version));
-    world.trace(partition + " is " + state + " version " + version);
+    scheduler.trace(partition + " is " + state + " version " + version);
   }
 
   int setTopic(String name, TopicZnode znode, int version) {
@@ -187,13 +187,13 @@ final class SimulatedZkMetadataStore {
     if (topics.putIfAbsent(name, new TopicZkSnapshot(name, znode, 0, Map.of())) != null) {
       return false;
     }
-    world.trace("topic " + name + " is " + znode);
+    scheduler.trace("topic " + name + " is " + znode);
     notifyWatchers("topics");
     return true;
   }
 
   void deleteTopic(String name) {
-    world.trace("topic " + name + " is deleted");
+    scheduler.trace("topic " + name + " is deleted");
     topics.remove(name);
     states.keySet().removeIf(partition -> partition.topic().equals(name));
     deleteRequests.remove(name);
@@ -205,14 +205,14 @@ final class SimulatedZkMetadataStore {
     for (String name : names) {
       TopicZkSnapshot topic = topics.get(name);
       if (topic != null) {
-        Map<Integer, TopicZkSnapshot.VersionedState> read = new HashMap<>();
+        Map<Integer, TopicZkSnapshot.VersionedState> partitionStates = new HashMap<>();
         for (int partition : topic.znode().partitions().keySet()) {
           TopicZkSnapshot.VersionedState state = states.get(new TopicPartition(name, partition));
           if (state != null) {
-            read.put(partition, state);
+            partitionStates.put(partition, state);
           }
         }
-        found.add(new TopicZkSnapshot(name, topic.znode(), topic.version(), read));
+        found.add(new TopicZkSnapshot(name, topic.znode(), topic.version(), partitionStates));
       }
     }
     return found;

@@ -87,8 +87,8 @@ class RangeAssignorRackAwareTest {
 
       List<Integer> all = new ArrayList<>();
       for (String id : ids) {
-        int more = assignedPartitions(id, A).size() - count / ids.size();
-        assertTrue(more == 0 || more == 1, description);
+        int extraPartitions = assignedPartitions(id, A).size() - count / ids.size();
+        assertTrue(extraPartitions == 0 || extraPartitions == 1, description);
         assertEquals(assignedPartitions(id, A), assignedPartitions(id, B), description);
         all.addAll(assignedPartitions(id, A));
       }
@@ -131,7 +131,7 @@ class RangeAssignorRackAwareTest {
 
   private List<Integer> assignedPartitions(String id, Uuid topic) {
     return currentAssignment.getOrDefault(id, Set.of()).stream()
-        .filter(one -> one.topicId().equals(topic))
+        .filter(partition -> partition.topicId().equals(topic))
         .map(TopicIdPartition::partition)
         .sorted()
         .toList();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ClassicGroupTest {
-  private static final GroupCoordinatorOptions SETTINGS =
+  private static final GroupCoordinatorOptions OPTIONS =
       new GroupCoordinatorOptions(10, 60_000, 0, 5, 4096, 1000);
 
   private long nowMs = 1_000;
@@ -28,10 +28,10 @@ class ClassicGroupTest {
   private ErrorCode storeResult = ErrorCode.NONE;
   private boolean holdStores;
   private final List<CoordinatorEffects.Append> heldStores = new ArrayList<>();
-  private ClassicGroup group = group(SETTINGS);
+  private ClassicGroup group = group(OPTIONS);
 
-  private ClassicGroup group(GroupCoordinatorOptions settings) {
-    return new ClassicGroup("g", settings, () -> "uuid" + suffix++, nowMs);
+  private ClassicGroup group(GroupCoordinatorOptions options) {
+    return new ClassicGroup("g", options, () -> "uuid" + suffix++, nowMs);
   }
 
   /**
@@ -160,29 +160,30 @@ class ClassicGroupTest {
         ErrorCode.REBALANCE_IN_PROGRESS,
         group.heartbeat(leader.memberId(), null, leader.generation(), nowMs));
 
-    ClassicJoinGroupResult again = join(leader.memberId()).get();
-    assertEquals(2, again.generation());
-    assertEquals(2, again.members().size());
+    ClassicJoinGroupResult rejoined = join(leader.memberId()).get();
+    assertEquals(2, rejoined.generation());
+    assertEquals(2, rejoined.members().size());
     assertEquals(List.of(), second.get().members());
-    assertEquals(again.memberId(), second.get().leaderId());
+    assertEquals(rejoined.memberId(), second.get().leaderId());
   }
 
   @Test
   void followerSyncWaitsUntilLeaderAssignmentIsStored() {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
-    ClassicJoinGroupResult again = join(leader.memberId()).get();
+    ClassicJoinGroupResult rejoined = join(leader.memberId()).get();
     ResponseHolder<ClassicSyncGroupResult> follower = sync(second.get(), Map.of());
     assertNull(follower.value);
 
     holdStores = true;
-    ResponseHolder<ClassicSyncGroupResult> lead =
-        sync(again, Map.of(again.memberId(), bytes("a"), second.get().memberId(), bytes("b")));
-    assertNull(lead.value, "no SyncGroup response before the assignment is stored");
+    ResponseHolder<ClassicSyncGroupResult> leaderSync =
+        sync(
+            rejoined, Map.of(rejoined.memberId(), bytes("a"), second.get().memberId(), bytes("b")));
+    assertNull(leaderSync.value, "no SyncGroup response before the assignment is stored");
     holdStores = false;
     heldStores.forEach(this::completeAppend);
 
-    assertEquals(bytes("a"), lead.get().assignment());
+    assertEquals(bytes("a"), leaderSync.get().assignment());
     assertEquals(bytes("b"), follower.get().assignment());
   }
 
@@ -240,9 +241,9 @@ class ClassicGroupTest {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
     join(leader.memberId());
-    ResponseHolder<ClassicSyncGroupResult> held = sync(second.get(), Map.of());
+    ResponseHolder<ClassicSyncGroupResult> waitingSync = sync(second.get(), Map.of());
     advanceTime(100);
-    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, held.get().error());
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, waitingSync.get().error());
     advanceTime(90);
     assertEquals(ErrorCode.NONE, join(second.get().memberId()).get().error());
   }
@@ -292,8 +293,8 @@ class ClassicGroupTest {
   void removesMembersThatJoinButNeverSync() {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
-    ClassicJoinGroupResult again = join(leader.memberId()).get();
-    sync(again, Map.of());
+    ClassicJoinGroupResult rejoined = join(leader.memberId()).get();
+    sync(rejoined, Map.of());
     assertEquals(ClassicGroupState.STABLE, group.state());
 
     ResponseHolder<ClassicJoinGroupResult> third = join("");
@@ -301,13 +302,13 @@ class ClassicGroupTest {
     group.heartbeat(second.get().memberId(), null, 2, nowMs);
     join(second.get().memberId());
     assertEquals(3, third.get().generation());
-    ResponseHolder<ClassicSyncGroupResult> held = sync(third.get(), Map.of());
+    ResponseHolder<ClassicSyncGroupResult> waitingSync = sync(third.get(), Map.of());
     for (int i = 0; i < 4; i++) {
       advanceTime(80);
       group.heartbeat(leader.memberId(), null, 3, nowMs);
       group.heartbeat(second.get().memberId(), null, 3, nowMs);
     }
-    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, held.get().error());
+    assertEquals(ErrorCode.REBALANCE_IN_PROGRESS, waitingSync.get().error());
     assertEquals(
         ErrorCode.UNKNOWN_MEMBER_ID,
         group.heartbeat(leader.memberId(), null, 3, nowMs),
@@ -425,9 +426,9 @@ class ClassicGroupTest {
 
     assertEquals(
         ErrorCode.REBALANCE_IN_PROGRESS, group.heartbeat(first.memberId(), null, 2, nowMs));
-    ResponseHolder<ClassicJoinGroupResult> again = join(second.get().memberId());
+    ResponseHolder<ClassicJoinGroupResult> rejoined = join(second.get().memberId());
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, join(first.memberId()).get().error());
-    assertEquals(1, again.get().members().size());
+    assertEquals(1, rejoined.get().members().size());
   }
 
   @Test
@@ -446,13 +447,13 @@ class ClassicGroupTest {
     syncStatic(first, "i1", Map.of(first.memberId(), bytes("mine")));
     assertEquals(ClassicGroupState.STABLE, group.state());
 
-    ClassicJoinGroupResult back = join(request("", "i1", "range")).get();
+    ClassicJoinGroupResult rejoined = join(request("", "i1", "range")).get();
 
-    assertEquals(1, back.generation(), "no rebalance");
-    assertTrue(back.skipAssignment());
-    assertEquals(back.memberId(), back.leaderId());
+    assertEquals(1, rejoined.generation(), "no rebalance");
+    assertTrue(rejoined.skipAssignment());
+    assertEquals(rejoined.memberId(), rejoined.leaderId());
     assertEquals(ErrorCode.FENCED_INSTANCE_ID, group.heartbeat(first.memberId(), "i1", 1, nowMs));
-    assertEquals(bytes("mine"), syncStatic(back, "i1", Map.of()).get().assignment());
+    assertEquals(bytes("mine"), syncStatic(rejoined, "i1", Map.of()).get().assignment());
   }
 
   @Test
@@ -460,7 +461,7 @@ class ClassicGroupTest {
     ClassicJoinGroupResult first = join(request("", "i1", "range")).get();
     syncStatic(first, "i1", Map.of());
     holdStores = true;
-    ResponseHolder<ClassicJoinGroupResult> back = join(request("", "i1", "range", "sticky"));
+    ResponseHolder<ClassicJoinGroupResult> rejoined = join(request("", "i1", "range", "sticky"));
     ResponseHolder<ClassicJoinGroupResult> newcomer = join(request("", null, "sticky"));
     assertNull(newcomer.value, "waits for the static member to rejoin");
 
@@ -468,7 +469,7 @@ class ClassicGroupTest {
     holdStores = false;
     heldStores.forEach(this::completeAppend);
 
-    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, back.get().error());
+    assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE, rejoined.get().error());
     assertEquals(
         "sticky",
         newcomer.get().protocolName(),
@@ -532,7 +533,7 @@ class ClassicGroupTest {
     ClassicJoinGroupResult leader = stableLeader();
     PersistedClassicGroup stored = group.describe();
     nowMs += 1_000_000;
-    group = ClassicGroup.restore(stored, SETTINGS, () -> "x", nowMs);
+    group = ClassicGroup.restore(stored, OPTIONS, () -> "x", nowMs);
     assertEquals(ClassicGroupState.STABLE, group.state());
     assertEquals(ErrorCode.NONE, group.heartbeat(leader.memberId(), null, 1, nowMs));
     advanceTime(101);

@@ -17,18 +17,19 @@ import org.junit.jupiter.api.Test;
 
 /** Tests classic protocol members in a consumer group. */
 class ClassicMemberAdapterTest {
-  private final ConsumerGroupSimulator world =
+  private final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
   @Test
   void rejectsClientIdTooLongForMemberId() {
-    world.faultsDisabled = true;
-    SimulatedKip848Consumer modern = new SimulatedKip848Consumer(world, "m", List.of("a"), "");
-    while (modern.ownedPartitions().isEmpty()) {
-      modern.step();
-      world.step();
+    simulator.faultsDisabled = true;
+    SimulatedKip848Consumer consumer =
+        new SimulatedKip848Consumer(simulator, "m", List.of("a"), "");
+    while (consumer.ownedPartitions().isEmpty()) {
+      consumer.step();
+      simulator.step();
     }
-    assertNotNull(world.group());
+    assertNotNull(simulator.group());
 
     assertEquals(List.of(ErrorCode.INVALID_REQUEST), join("c".repeat(Short.MAX_VALUE)));
     assertEquals(List.of(ErrorCode.NONE), join("c"));
@@ -40,17 +41,18 @@ class ClassicMemberAdapterTest {
    */
   @Test
   void upgradeDoesNotReassignPartitionsOwnedByCooperativeMember() {
-    world.faultsDisabled = true;
+    simulator.faultsDisabled = true;
     assertEquals(List.of(ErrorCode.NONE), join("c", 0, 1, 2, 3));
 
-    SimulatedKip848Consumer modern = new SimulatedKip848Consumer(world, "m", List.of("a"), "");
-    long untilMs = world.nowMs + ConsumerGroupSimulator.SESSION_MS / 2;
-    while (world.nowMs < untilMs) {
-      modern.step();
-      world.step();
+    SimulatedKip848Consumer consumer =
+        new SimulatedKip848Consumer(simulator, "m", List.of("a"), "");
+    long untilMs = simulator.nowMs + ConsumerGroupSimulator.SESSION_MS / 2;
+    while (simulator.nowMs < untilMs) {
+      consumer.step();
+      simulator.step();
     }
-    assertNotNull(world.group());
-    assertEquals(Set.of(), modern.ownedPartitions());
+    assertNotNull(simulator.group());
+    assertEquals(Set.of(), consumer.ownedPartitions());
   }
 
   /**
@@ -82,13 +84,13 @@ class ClassicMemberAdapterTest {
             false,
             false);
     List<ClassicJoinGroupResult> responses = new ArrayList<>();
-    world.withShard(
+    simulator.withShard(
         (shard, out) ->
             shard
                 .classic()
-                .join(ConsumerGroupSimulator.GROUP, request, responses::add, world.nowMs, out));
-    while (!world.isIdle()) {
-      world.step();
+                .join(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
+    while (!simulator.isIdle()) {
+      simulator.step();
     }
     return responses.stream().map(ClassicJoinGroupResult::error).toList();
   }

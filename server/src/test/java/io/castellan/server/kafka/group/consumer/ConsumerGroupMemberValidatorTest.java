@@ -16,24 +16,24 @@ import org.junit.jupiter.params.provider.CsvSource;
  * partitions they claim to own.
  */
 class ConsumerGroupMemberValidatorTest {
-  private final ScriptedConsumerGroupFixture members = new ScriptedConsumerGroupFixture();
-  private final ConsumerGroupSimulator world = members.world;
+  private final ScriptedConsumerGroupFixture fixture = new ScriptedConsumerGroupFixture();
+  private final ConsumerGroupSimulator simulator = fixture.simulator;
 
   @Test
   void fullGroupAdmitsOnlyExistingMembers() {
-    world.maxMembers = 2;
-    world.failOver();
-    members.join("a", null);
-    members.join("b", "i");
-    members.heartbeat("b", "i", ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH);
+    simulator.maxMembers = 2;
+    simulator.failOver();
+    fixture.join("a", null);
+    fixture.join("b", "i");
+    fixture.heartbeat("b", "i", ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH);
 
-    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, members.join("c", null).error());
-    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, members.join("c", "j").error());
-    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, members.joinClassic("", null).error());
-    assertEquals(ErrorCode.NONE, members.join("a", null).error());
-    assertEquals(ErrorCode.NONE, members.join("b2", "i").error());
-    members.heartbeat("a", null, -1);
-    assertEquals(ErrorCode.NONE, members.join("c", null).error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, fixture.join("c", null).error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, fixture.join("c", "j").error());
+    assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, fixture.joinClassic("", null).error());
+    assertEquals(ErrorCode.NONE, fixture.join("a", null).error());
+    assertEquals(ErrorCode.NONE, fixture.join("b2", "i").error());
+    fixture.heartbeat("a", null, -1);
+    assertEquals(ErrorCode.NONE, fixture.join("c", null).error());
   }
 
   @ParameterizedTest
@@ -45,11 +45,11 @@ class ConsumerGroupMemberValidatorTest {
   })
   void migrationPolicyControlsOnlineUpgrade(
       ConsumerGroupOptions.MigrationPolicy policy, ErrorCode error, GroupKind kind) {
-    members.createClassicGroup(null);
+    fixture.createClassicGroup(null);
     restartWith(policy);
 
-    assertEquals(error, members.join("m", null).error());
-    assertEquals(kind, members.kind());
+    assertEquals(error, fixture.join("m", null).error());
+    assertEquals(kind, fixture.kind());
   }
 
   @ParameterizedTest
@@ -61,13 +61,13 @@ class ConsumerGroupMemberValidatorTest {
   })
   void migrationPolicyControlsOnlineDowngrade(
       ConsumerGroupOptions.MigrationPolicy policy, GroupKind kind) {
-    members.join("m", null);
-    members.joinClassic("", null);
+    fixture.join("m", null);
+    fixture.joinClassic("", null);
     restartWith(policy);
 
-    members.heartbeat("m", null, -1);
+    fixture.heartbeat("m", null, -1);
 
-    assertEquals(kind, members.kind());
+    assertEquals(kind, fixture.kind());
   }
 
   @ParameterizedTest
@@ -75,43 +75,43 @@ class ConsumerGroupMemberValidatorTest {
   void migrationPolicyControlsWhetherClassicMembersCanJoin(
       ConsumerGroupOptions.MigrationPolicy policy, ErrorCode error) {
     restartWith(policy);
-    members.join("m", null);
+    fixture.join("m", null);
 
-    assertEquals(error, members.joinClassic("", null).error());
+    assertEquals(error, fixture.joinClassic("", null).error());
   }
 
   @Test
   void emptyGroupChangesProtocolEvenWithMigrationDisabled() {
     restartWith(ConsumerGroupOptions.MigrationPolicy.DISABLED);
-    members.join("m", null);
-    members.heartbeat("m", null, -1);
+    fixture.join("m", null);
+    fixture.heartbeat("m", null, -1);
 
-    members.createClassicGroup(null);
-    assertEquals(GroupKind.CLASSIC, members.kind());
-    world.advanceTime(2 * ConsumerGroupSimulator.SESSION_MS);
-    assertEquals(members.allPartitions, members.join("m", null).assignment());
+    fixture.createClassicGroup(null);
+    assertEquals(GroupKind.CLASSIC, fixture.kind());
+    simulator.advanceTime(2 * ConsumerGroupSimulator.SESSION_MS);
+    assertEquals(fixture.allPartitions, fixture.join("m", null).assignment());
   }
 
   @Test
   void memberDoesNotGetPartitionsByReportingThemAsOwned() {
     Set<TopicIdPartition> foreign =
         Set.of(new TopicIdPartition(new Uuid(7, 7), 0), new TopicIdPartition(new Uuid(0, 0), -1));
-    int first = members.join("m", null).epoch();
-    assertEquals(members.allPartitions, members.heartbeat("m", null, first, foreign).assignment());
-    int second = members.join("other", null).epoch();
+    int first = fixture.join("m", null).epoch();
+    assertEquals(fixture.allPartitions, fixture.heartbeat("m", null, first, foreign).assignment());
+    int second = fixture.join("other", null).epoch();
     assertEquals(
-        Set.of(), members.heartbeat("other", null, second, members.allPartitions).assignment());
+        Set.of(), fixture.heartbeat("other", null, second, fixture.allPartitions).assignment());
 
-    assertEquals(second, members.heartbeat("m", null, first, foreign).epoch());
+    assertEquals(second, fixture.heartbeat("m", null, first, foreign).epoch());
     // The previous epoch is accepted only if the member claims no partitions outside its
     // assignment.
     assertEquals(
-        ErrorCode.FENCED_MEMBER_EPOCH, members.heartbeat("m", null, first, foreign).error());
-    assertEquals(ErrorCode.NONE, members.heartbeat("m", null, first).error());
+        ErrorCode.FENCED_MEMBER_EPOCH, fixture.heartbeat("m", null, first, foreign).error());
+    assertEquals(ErrorCode.NONE, fixture.heartbeat("m", null, first).error());
   }
 
   private void restartWith(ConsumerGroupOptions.MigrationPolicy policy) {
-    world.migration = policy;
-    world.failOver();
+    simulator.migration = policy;
+    simulator.failOver();
   }
 }

@@ -77,9 +77,9 @@ class ConsumerGroupScalabilityTest {
 
   @Test
   void classicJoinDoesNotScanAllMembers() {
-    GroupCoordinatorOptions settings =
+    GroupCoordinatorOptions options =
         new GroupCoordinatorOptions(10, 600_000, 0, LARGE_GROUP_SIZE, 100, 1_000_000_000);
-    ClassicGroup group = new ClassicGroupFactory(settings, () -> "").create("g", 1);
+    ClassicGroup group = new ClassicGroupFactory(options, () -> "").create("g", 1);
     int[] protocolReads = {0};
     List<JoinGroupProtocol> protocols =
         new AbstractList<>() {
@@ -140,14 +140,14 @@ class ConsumerGroupScalabilityTest {
           new ArrayList<>(IntStream.range(0, memberCount).mapToObj(i -> "member-" + i).toList());
       for (int round = 0; round < 10 && !group.stateAsString().equals("Stable"); round++) {
         members.forEach(member -> heartbeat(member, false));
-        write();
+        completeAppends();
         nowMs += 11_000;
       }
       assertEquals("Stable", group.stateAsString());
     }
 
     private ConsumerGroupContext context() {
-      GroupCoordinatorOptions settings =
+      GroupCoordinatorOptions options =
           new GroupCoordinatorOptions(10, 60_000, 0, 10, 100, 1_000_000_000);
       return new ConsumerGroupContext(
           new ConsumerGroupOptions(
@@ -159,7 +159,7 @@ class ConsumerGroupScalabilityTest {
           groupId -> new MemberHeartbeatConfig(600_000, 5_000),
           () -> cluster,
           new NoOpRegexResolver(),
-          new ClassicGroupFactory(settings, () -> ""));
+          new ClassicGroupFactory(options, () -> ""));
     }
 
     private void heartbeat(String member, boolean minimal) {
@@ -198,7 +198,7 @@ class ConsumerGroupScalabilityTest {
       appends.addAll(out.appends());
     }
 
-    private void write() {
+    private void completeAppends() {
       while (!appends.isEmpty()) {
         CoordinatorEffects next = new CoordinatorEffects();
         appends.remove().whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
@@ -223,7 +223,7 @@ class ConsumerGroupScalabilityTest {
           String member = members.get(i);
           heartbeat(member, epochs.containsKey(member) && !changed.remove(member));
         }
-        write();
+        completeAppends();
         nowMs += 1_000;
       }
       return (THREADS.getThreadAllocatedBytes(thread) - before) / heartbeats;
@@ -271,6 +271,7 @@ class ConsumerGroupScalabilityTest {
     }
 
     @Override
-    public void resolve(String groupId, Collection<String> regexes, Predicate<String> visible) {}
+    public void resolve(
+        String groupId, Collection<String> regexes, Predicate<String> isTopicAuthorized) {}
   }
 }

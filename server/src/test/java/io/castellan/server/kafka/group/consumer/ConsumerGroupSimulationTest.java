@@ -52,54 +52,56 @@ class ConsumerGroupSimulationTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(ConsumerGroupSimulationBug mutation) {
+  void simulationDetectsInjectedBug(ConsumerGroupSimulationBug injectedBug) {
     assertThrows(
         AssertionError.class,
         () -> {
           for (long seed = 0; seed < 100; seed++) {
-            runSimulation(seed, mutation, false);
+            runSimulation(seed, injectedBug, false);
           }
         });
   }
 
-  private static void runSimulation(long seed, ConsumerGroupSimulationBug mutation, boolean mixed) {
-    ConsumerGroupSimulator world = new ConsumerGroupSimulator(seed, mutation);
+  private static void runSimulation(
+      long seed, ConsumerGroupSimulationBug injectedBug, boolean mixed) {
+    ConsumerGroupSimulator simulator = new ConsumerGroupSimulator(seed, injectedBug);
     List<SimulatedGroupConsumer> members = new ArrayList<>();
     int number = 0;
     for (int step = 0; step < STEPS; step++) {
-      int roll = world.random.nextInt(300);
+      int roll = simulator.random.nextInt(300);
       if (members.size() < 2 || (roll == 0 && members.size() < 6)) {
         String name = "m" + number++;
         members.add(
-            mixed && world.random.nextInt(3) > 0
-                ? new SimulatedClassicConsumer(world, name, seed % 2 == 1)
-                : member(world, name));
+            mixed && simulator.random.nextInt(3) > 0
+                ? new SimulatedClassicConsumer(simulator, name, seed % 2 == 1)
+                : member(simulator, name));
       } else if (roll == 1) {
-        members.remove(world.random.nextInt(members.size())).leave();
+        members.remove(simulator.random.nextInt(members.size())).leave();
       } else if (roll == 2) {
-        world.nowMs += ConsumerGroupSimulator.SESSION_MS / 2;
+        simulator.nowMs += ConsumerGroupSimulator.SESSION_MS / 2;
       } else if (roll < 20) {
-        members.get(world.random.nextInt(members.size())).commit();
+        members.get(simulator.random.nextInt(members.size())).commit();
       }
-      members.get(world.random.nextInt(members.size())).step();
-      world.step();
+      members.get(simulator.random.nextInt(members.size())).step();
+      simulator.step();
       checkSingleOwnership(members);
-      world.checkReplay();
+      simulator.checkReplay();
     }
-    world.faultsDisabled = true;
-    for (int step = 0; step < 10 * STEPS && !hasConverged(world, members); step++) {
+    simulator.faultsDisabled = true;
+    for (int step = 0; step < 10 * STEPS && !hasConverged(simulator, members); step++) {
       members.forEach(SimulatedGroupConsumer::step);
-      world.step();
+      simulator.step();
       checkSingleOwnership(members);
     }
-    assertTrue(hasConverged(world, members), () -> "group did not converge: " + members + world);
+    assertTrue(
+        hasConverged(simulator, members), () -> "group did not converge: " + members + simulator);
   }
 
-  private static SimulatedGroupConsumer member(ConsumerGroupSimulator world, String id) {
-    return switch (world.random.nextInt(4)) {
-      case 0 -> new SimulatedKip848Consumer(world, id, List.of("a"), "");
-      case 1 -> new SimulatedKip848Consumer(world, id, List.of(), "abc");
-      default -> new SimulatedKip848Consumer(world, id, List.of("a", "b"), "");
+  private static SimulatedGroupConsumer member(ConsumerGroupSimulator simulator, String id) {
+    return switch (simulator.random.nextInt(4)) {
+      case 0 -> new SimulatedKip848Consumer(simulator, id, List.of("a"), "");
+      case 1 -> new SimulatedKip848Consumer(simulator, id, List.of(), "abc");
+      default -> new SimulatedKip848Consumer(simulator, id, List.of("a", "b"), "");
     };
   }
 
@@ -115,26 +117,27 @@ class ConsumerGroupSimulationTest {
   }
 
   private static boolean hasConverged(
-      ConsumerGroupSimulator world, List<SimulatedGroupConsumer> members) {
-    Group group = world.anyGroup();
+      ConsumerGroupSimulator simulator, List<SimulatedGroupConsumer> members) {
+    Group group = simulator.anyGroup();
     Set<String> topics = group == null ? null : group.subscribedTopics();
-    if (!world.isIdle()
+    if (!simulator.isIdle()
         || group == null
         || topics == null
         || !group.stateAsString().equals("Stable")) {
       return false;
     }
-    Set<TopicIdPartition> wanted = new HashSet<>();
+    Set<TopicIdPartition> subscribedPartitions = new HashSet<>();
     for (String name : topics) {
-      TopicImage topic = world.image().topic(name);
+      TopicImage topic = simulator.image().topic(name);
       if (topic != null) {
         topic
             .partitions()
-            .forEach(p -> wanted.add(new TopicIdPartition(topic.id(), p.partition())));
+            .forEach(
+                p -> subscribedPartitions.add(new TopicIdPartition(topic.id(), p.partition())));
       }
     }
     Set<TopicIdPartition> owned = new HashSet<>();
     members.forEach(member -> owned.addAll(member.ownedPartitions()));
-    return owned.equals(wanted);
+    return owned.equals(subscribedPartitions);
   }
 }

@@ -59,7 +59,7 @@ final class ConsumerGroupSimulator {
   static final int HEARTBEAT_MS = 5_000;
 
   final Random random;
-  final ConsumerGroupSimulationBug mutation;
+  final ConsumerGroupSimulationBug injectedBug;
   long nowMs = 1_000_000;
 
   /** The number of expressions that one resolution handles before it times out. */
@@ -102,9 +102,9 @@ final class ConsumerGroupSimulator {
 
   private GroupCoordinatorShard shard;
 
-  ConsumerGroupSimulator(long seed, ConsumerGroupSimulationBug mutation) {
+  ConsumerGroupSimulator(long seed, ConsumerGroupSimulationBug injectedBug) {
     this.random = new Random(seed);
-    this.mutation = mutation;
+    this.injectedBug = injectedBug;
     setPartitionCount("a", 4);
     setPartitionCount("b", 3);
     this.shard = load(new CoordinatorEffects());
@@ -155,7 +155,7 @@ final class ConsumerGroupSimulator {
 
   /** Creates a shard that has not loaded any records. */
   GroupCoordinatorShard newShard() {
-    ClassicGroupFactory classics =
+    ClassicGroupFactory classicFactory =
         new ClassicGroupFactory(
             new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000),
             () -> "id" + suffix++);
@@ -170,11 +170,12 @@ final class ConsumerGroupSimulator {
             groupId -> new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS),
             () -> brokerImage == null ? image : brokerImage,
             new FakeRegexResolver(),
-            classics);
+            classicFactory);
     return new GroupCoordinatorShard(
-        classics,
+        classicFactory,
         1_000_000_000,
-        Map.of(GroupKind.CONSUMER, (id, seat) -> new ConsumerGroup(id, context, seat)));
+        Map.of(
+            GroupKind.CONSUMER, (id, shardHandle) -> new ConsumerGroup(id, context, shardHandle)));
   }
 
   /** Resolves an expression to the topics whose names are substrings of it. */
@@ -185,7 +186,8 @@ final class ConsumerGroupSimulator {
     }
 
     @Override
-    public void resolve(String groupId, Collection<String> regexes, Predicate<String> visible) {
+    public void resolve(
+        String groupId, Collection<String> regexes, Predicate<String> isTopicAuthorized) {
       Map<String, List<String>> found = new HashMap<>();
       regexes.stream()
           .limit(regexResolutionLimit)
@@ -205,14 +207,14 @@ final class ConsumerGroupSimulator {
     void run(ConsumerGroup group, CoordinatorEffects out);
   }
 
-  void withGroup(GroupAction request, boolean createIfAbsent) {
+  void withGroup(GroupAction action, boolean createIfAbsent) {
     CoordinatorEffects out = new CoordinatorEffects();
     shard.withGroup(
         GROUP,
         GroupKind.CONSUMER,
         ConsumerGroup.class,
         createIfAbsent,
-        group -> request.run(group, out),
+        group -> action.run(group, out),
         error -> {},
         nowMs,
         out);
@@ -220,9 +222,9 @@ final class ConsumerGroupSimulator {
   }
 
   /** Runs an action directly on the shard, for example a classic protocol request. */
-  void withShard(BiConsumer<GroupCoordinatorShard, CoordinatorEffects> request) {
+  void withShard(BiConsumer<GroupCoordinatorShard, CoordinatorEffects> action) {
     CoordinatorEffects out = new CoordinatorEffects();
-    request.accept(shard, out);
+    action.accept(shard, out);
     applyEffects(out);
   }
 
@@ -257,7 +259,7 @@ final class ConsumerGroupSimulator {
   private void applyEffects(CoordinatorEffects out) {
     out.responses().forEach(Runnable::run);
     for (CoordinatorEffects.Append append : out.appends()) {
-      if (mutation == ConsumerGroupSimulationBug.RESPOND_BEFORE_COMMIT) {
+      if (injectedBug == ConsumerGroupSimulationBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
             new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
@@ -281,9 +283,9 @@ final class ConsumerGroupSimulator {
     nowMs += random.nextInt(300);
     int roll =
         random.nextInt(
-            faultsDisabled ? 90 : mutation == ConsumerGroupSimulationBug.NONE ? 100 : 120);
+            faultsDisabled ? 90 : injectedBug == ConsumerGroupSimulationBug.NONE ? 100 : 120);
     if (roll < 60) {
-      write();
+      completeNextAppend();
     } else if (roll < 80) {
       if (!pendingResolutions.isEmpty()) {
         pendingResolutions.remove(0).run();
@@ -296,20 +298,20 @@ final class ConsumerGroupSimulator {
       setPartitionCount(topic, before == null ? 2 : Math.min(before.partitions().size() + 1, 10));
     }
     if (shard.wakeAtMs() <= nowMs) {
-      withShard((now, out) -> now.onTime(nowMs, out));
+      withShard((currentShard, out) -> currentShard.onTime(nowMs, out));
     }
   }
 
   /** Advances time and completes all pending appends. */
   void advanceTime(int ms) {
     nowMs += ms;
-    withShard((now, out) -> now.onTime(nowMs, out));
+    withShard((currentShard, out) -> currentShard.onTime(nowMs, out));
     while (!appends.isEmpty()) {
-      write();
+      completeNextAppend();
     }
   }
 
-  private void write() {
+  private void completeNextAppend() {
     CoordinatorEffects.Append append = appends.poll();
     if (append == null) {
       return;
@@ -332,7 +334,7 @@ final class ConsumerGroupSimulator {
 
   private void store(CoordinatorRecord record) {
     CoordinatorRecord stored =
-        mutation == ConsumerGroupSimulationBug.DROP_PENDING_REVOCATIONS
+        injectedBug == ConsumerGroupSimulationBug.DROP_PENDING_REVOCATIONS
             ? withoutRevocations(record)
             : record;
     Bytes key = Bytes.wrap(stored.key());
@@ -412,7 +414,7 @@ final class ConsumerGroupSimulator {
    * change.
    */
   void checkReplay() {
-    if (!written || !appends.isEmpty() || mutation != ConsumerGroupSimulationBug.NONE) {
+    if (!written || !appends.isEmpty() || injectedBug != ConsumerGroupSimulationBug.NONE) {
       return;
     }
     written = false;

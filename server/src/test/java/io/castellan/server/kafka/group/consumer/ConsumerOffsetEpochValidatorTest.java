@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the errors returned for offset commits with a wrong member epoch. */
 class ConsumerOffsetEpochValidatorTest {
-  private final ConsumerGroupSimulator world =
+  private final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
   /**
@@ -20,13 +20,13 @@ class ConsumerOffsetEpochValidatorTest {
    */
   @Test
   void staleEpochErrorDependsOnRequestVersion() {
-    world.faultsDisabled = true;
-    SimulatedKip848Consumer member = new SimulatedKip848Consumer(world, "m", List.of("a"), "");
-    while (!world.isIdle() || member.ownedPartitions().isEmpty()) {
+    simulator.faultsDisabled = true;
+    SimulatedKip848Consumer member = new SimulatedKip848Consumer(simulator, "m", List.of("a"), "");
+    while (!simulator.isIdle() || member.ownedPartitions().isEmpty()) {
       member.step();
-      world.step();
+      simulator.step();
     }
-    int epoch = requireNonNull(world.group()).tables.current("m").epoch();
+    int epoch = requireNonNull(simulator.group()).tables.current("m").epoch();
 
     assertEquals(ErrorCode.NONE, commit(epoch, true, false));
     assertEquals(ErrorCode.ILLEGAL_GENERATION, commit(epoch + 1, true, false));
@@ -35,10 +35,10 @@ class ConsumerOffsetEpochValidatorTest {
   }
 
   private ErrorCode commit(int epoch, boolean inTransaction, boolean supportsEpochErrors) {
-    return requireNonNull(world.group())
+    return requireNonNull(simulator.group())
         .validateOffsetCommit(
             new OffsetCommitterIdentity("m", null, epoch, inTransaction, supportsEpochErrors),
-            world.nowMs)
+            simulator.nowMs)
         .validate(new TopicPartition("a", 0));
   }
 }

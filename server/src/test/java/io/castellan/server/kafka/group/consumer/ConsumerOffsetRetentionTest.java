@@ -11,31 +11,31 @@ import org.junit.jupiter.api.Test;
 class ConsumerOffsetRetentionTest {
   private static final int COMMITTED_MS = 5;
 
-  private final ConsumerGroupSimulator world =
+  private final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
   @Test
   void retentionStartsWhenLastMemberLeaves() {
-    world.faultsDisabled = true;
-    SimulatedKip848Consumer member = new SimulatedKip848Consumer(world, "m", List.of("a"), "");
+    simulator.faultsDisabled = true;
+    SimulatedKip848Consumer member = new SimulatedKip848Consumer(simulator, "m", List.of("a"), "");
     while (member.ownedPartitions().isEmpty()) {
       member.step();
-      world.step();
+      simulator.step();
     }
     assertEquals(-1, retentionStartMs("a"), "offsets of a subscribed topic do not expire");
     assertEquals(COMMITTED_MS, retentionStartMs("b"));
 
-    long leftMs = world.nowMs;
+    long leftMs = simulator.nowMs;
     member.leave();
-    while (!world.isIdle()) {
-      world.step();
+    while (!simulator.isIdle()) {
+      simulator.step();
     }
-    assertTrue(requireNonNull(world.group()).isEmpty());
+    assertTrue(requireNonNull(simulator.group()).isEmpty());
     assertTrue(retentionStartMs("a") >= leftMs);
-    world.checkReplay();
+    simulator.checkReplay();
   }
 
   private long retentionStartMs(String topic) {
-    return requireNonNull(world.group()).retention().retentionStartMs(topic, COMMITTED_MS);
+    return requireNonNull(simulator.group()).retention().retentionStartMs(topic, COMMITTED_MS);
   }
 }

@@ -38,9 +38,9 @@ class CorruptGroupCoordinatorLogTest {
     int replayed = 0;
     for (int seed = 0; seed < LOGS; seed++) {
       Random random = new Random(seed);
-      ConsumerGroupSimulator world =
+      ConsumerGroupSimulator simulator =
           new ConsumerGroupSimulator(seed, ConsumerGroupSimulationBug.NONE);
-      GroupCoordinatorShard shard = world.newShard();
+      GroupCoordinatorShard shard = simulator.newShard();
       for (CoordinatorRecord record :
           CoordinatorLogCorruptor.corrupt(logs.get(seed % logs.size()), random)) {
         byte[] value = record.value();
@@ -53,7 +53,7 @@ class CorruptGroupCoordinatorLogTest {
         }
       }
       try {
-        exercise(shard, world.nowMs);
+        exercise(shard, simulator.nowMs);
       } catch (RuntimeException e) {
         throw new AssertionError("seed " + seed, e);
       }
@@ -63,24 +63,24 @@ class CorruptGroupCoordinatorLogTest {
 
   /** Returns the compacted log of a group that had both classic and consumer protocol members. */
   private static List<CoordinatorRecord> simulatedLog(long seed) {
-    ConsumerGroupSimulator world =
+    ConsumerGroupSimulator simulator =
         new ConsumerGroupSimulator(seed, ConsumerGroupSimulationBug.NONE);
     List<SimulatedGroupConsumer> members = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       members.add(
           i % 2 == 0 && seed % 3 > 0
-              ? new SimulatedClassicConsumer(world, "m" + i, false)
-              : new SimulatedKip848Consumer(world, "m" + i, List.of("a"), i == 1 ? "b" : ""));
+              ? new SimulatedClassicConsumer(simulator, "m" + i, false)
+              : new SimulatedKip848Consumer(simulator, "m" + i, List.of("a"), i == 1 ? "b" : ""));
     }
     for (int step = 0; step < 600; step++) {
-      members.get(world.random.nextInt(members.size())).step();
-      world.step();
+      members.get(simulator.random.nextInt(members.size())).step();
+      simulator.step();
     }
     members.forEach(SimulatedGroupConsumer::commit);
     for (int step = 0; step < 20; step++) {
-      world.step();
+      simulator.step();
     }
-    return world.records();
+    return simulator.records();
   }
 
   /** Sends every kind of request to every group while time advances. */
@@ -144,28 +144,30 @@ class CorruptGroupCoordinatorLogTest {
       GroupCoordinatorShard shard,
       String groupId,
       String memberId,
-      @Nullable ConsumerGroup known,
+      @Nullable ConsumerGroup existingGroup,
       long nowMs,
       CoordinatorEffects out) {
     ConsumerHeartbeatRequest request =
         new ConsumerHeartbeatRequest(
             memberId,
-            known == null ? 0 : known.tables.current(memberId).epoch(),
+            existingGroup == null ? 0 : existingGroup.tables.current(memberId).epoch(),
             null,
             null,
             "c",
             "/h",
             1000,
-            known == null ? List.of("a", "b") : null,
+            existingGroup == null ? List.of("a", "b") : null,
             null,
             null,
-            known == null ? Set.of() : known.tables.current(memberId).assigned().keySet(),
+            existingGroup == null
+                ? Set.of()
+                : existingGroup.tables.current(memberId).assigned().keySet(),
             topic -> true);
     shard.withGroup(
         groupId,
         GroupKind.CONSUMER,
         ConsumerGroup.class,
-        known == null,
+        existingGroup == null,
         group -> group.heartbeat(request, response -> {}, nowMs, out),
         error -> {},
         nowMs,

@@ -14,23 +14,23 @@ import org.junit.jupiter.api.Test;
  * slow regex resolution.
  */
 class DelayedConsumerGroupAssignmentTest {
-  private final ConsumerGroupSimulator world =
+  private final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
   private ConsumerGroup group() {
-    return requireNonNull(world.group());
+    return requireNonNull(simulator.group());
   }
 
   private SimulatedKip848Consumer member(String id, List<String> topics, String regex) {
-    world.faultsDisabled = true;
-    return new SimulatedKip848Consumer(world, id, topics, regex);
+    simulator.faultsDisabled = true;
+    return new SimulatedKip848Consumer(simulator, id, topics, regex);
   }
 
   private void runUntilStable(List<SimulatedKip848Consumer> members) {
     members.forEach(SimulatedKip848Consumer::step);
-    while (!world.isIdle() || !group().stateAsString().equals("Stable")) {
+    while (!simulator.isIdle() || !group().stateAsString().equals("Stable")) {
       members.forEach(SimulatedKip848Consumer::step);
-      world.step();
+      simulator.step();
     }
   }
 
@@ -42,26 +42,26 @@ class DelayedConsumerGroupAssignmentTest {
     SimulatedKip848Consumer third = member("m3", List.of("a"), "");
     SimulatedKip848Consumer fourth = member("m4", List.of("a"), "");
     third.step();
-    world.advanceTime(0);
+    simulator.advanceTime(0);
     fourth.step(); // within the assignment interval, so no new assignment is computed
-    world.advanceTime(0);
+    simulator.advanceTime(0);
     assertTrue(group().targetAssigner.isStale());
 
-    world.restartWithoutTopics();
+    simulator.restartWithoutTopics();
     for (int i = 0; i < 50; i++) {
-      world.advanceTime(20);
+      simulator.advanceTime(20);
     }
     assertFalse(group().tables.target("m1").isEmpty());
     assertFalse(group().tables.target("m2").isEmpty());
 
-    world.deliverMetadata();
+    simulator.deliverMetadata();
     runUntilStable(List.of(first, second, third, fourth));
     assertEquals(1, fourth.ownedPartitions().size());
   }
 
   @Test
   void honorsConfiguredAssignmentInterval() {
-    world.assignmentIntervalMs = 10_000;
+    simulator.assignmentIntervalMs = 10_000;
     SimulatedKip848Consumer first = member("m1", List.of("a"), "");
     SimulatedKip848Consumer second = member("m2", List.of("a"), "");
     runUntilStable(List.of(first));
@@ -86,14 +86,14 @@ class DelayedConsumerGroupAssignmentTest {
             member("m2", List.of(), "ab"),
             member("m3", List.of(), "abc"));
     runUntilStable(members);
-    world.advanceTime(20_000);
-    world.regexResolutionLimit = 1;
-    world.setPartitionCount("c", 1);
+    simulator.advanceTime(20_000);
+    simulator.regexResolutionLimit = 1;
+    simulator.setPartitionCount("c", 1);
 
-    long untilMs = world.nowMs + 60_000; // well before the periodic regex refresh
-    while (world.nowMs < untilMs) {
+    long untilMs = simulator.nowMs + 60_000; // well before the periodic regex refresh
+    while (simulator.nowMs < untilMs) {
       members.forEach(SimulatedKip848Consumer::step);
-      world.step();
+      simulator.step();
     }
 
     assertEquals(Set.of("a", "b", "c"), Set.copyOf(group().tables.subscribedTopics()));
@@ -101,25 +101,25 @@ class DelayedConsumerGroupAssignmentTest {
 
   @Test
   void slowRegexDoesNotBlockOtherRegexes() {
-    world.stuckRegex = "abc";
+    simulator.stuckRegex = "abc";
     SimulatedKip848Consumer slow = member("m1", List.of(), "abc");
     SimulatedKip848Consumer other = member("m2", List.of(), "b");
-    step(List.of(slow), 5_000);
+    runFor(List.of(slow), 5_000);
 
-    step(List.of(slow, other), 5_000);
+    runFor(List.of(slow, other), 5_000);
     assertEquals(Set.of("b"), Set.copyOf(group().tables.subscribedTopics()));
-    world.setPartitionCount("c", 1);
-    world.stuckRegex = "-";
-    step(List.of(slow, other), 120_000);
+    simulator.setPartitionCount("c", 1);
+    simulator.stuckRegex = "-";
+    runFor(List.of(slow, other), 120_000);
 
     assertEquals(Set.of("a", "b", "c"), Set.copyOf(group().tables.subscribedTopics()));
   }
 
-  private void step(List<SimulatedKip848Consumer> members, long forMs) {
-    long untilMs = world.nowMs + forMs;
-    while (world.nowMs < untilMs) {
+  private void runFor(List<SimulatedKip848Consumer> members, long durationMs) {
+    long untilMs = simulator.nowMs + durationMs;
+    while (simulator.nowMs < untilMs) {
       members.forEach(SimulatedKip848Consumer::step);
-      world.step();
+      simulator.step();
     }
   }
 }

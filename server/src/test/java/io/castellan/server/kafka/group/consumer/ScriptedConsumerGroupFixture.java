@@ -27,13 +27,14 @@ import org.jspecify.annotations.Nullable;
 final class ScriptedConsumerGroupFixture {
   static final int REBALANCE_MS = 10_000;
 
-  final ConsumerGroupSimulator world =
+  final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
   /** All four partitions of topic a. */
   final Set<TopicIdPartition> allPartitions =
       ConsumerProtocolSerde.toTopicIdPartitions(
-          List.of(new ConsumerProtocol.TopicPartitions("a", List.of(0, 1, 2, 3))), world.image());
+          List.of(new ConsumerProtocol.TopicPartitions("a", List.of(0, 1, 2, 3))),
+          simulator.image());
 
   private final Bytes subscription =
       Bytes.wrap(
@@ -41,12 +42,12 @@ final class ScriptedConsumerGroupFixture {
               1, new ConsumerProtocol.Subscription(List.of("a"), null, List.of(), -1, null)));
 
   ScriptedConsumerGroupFixture() {
-    world.faultsDisabled = true;
-    world.assignmentIntervalMs = 0;
+    simulator.faultsDisabled = true;
+    simulator.assignmentIntervalMs = 0;
   }
 
   GroupKind kind() {
-    return requireNonNull(world.anyGroup()).kind();
+    return requireNonNull(simulator.anyGroup()).kind();
   }
 
   ConsumerHeartbeatResult join(String memberId, @Nullable String instanceId) {
@@ -83,16 +84,16 @@ final class ScriptedConsumerGroupFixture {
             owned,
             topic -> true);
     List<ConsumerHeartbeatResult> responses = new ArrayList<>();
-    world.withShard(
+    simulator.withShard(
         (shard, out) ->
             shard.withGroup(
                 ConsumerGroupSimulator.GROUP,
                 GroupKind.CONSUMER,
                 ConsumerGroup.class,
                 epoch == 0,
-                group -> group.heartbeat(request, responses::add, world.nowMs, out),
+                group -> group.heartbeat(request, responses::add, simulator.nowMs, out),
                 error -> responses.add(ConsumerHeartbeatResult.forError(error, null)),
-                world.nowMs,
+                simulator.nowMs,
                 out));
     return responses;
   }
@@ -112,11 +113,11 @@ final class ScriptedConsumerGroupFixture {
             false,
             false);
     List<ClassicJoinGroupResult> responses = new ArrayList<>();
-    world.withShard(
+    simulator.withShard(
         (shard, out) ->
             shard
                 .classic()
-                .join(ConsumerGroupSimulator.GROUP, request, responses::add, world.nowMs, out));
+                .join(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
     return awaitSingleResponse(responses);
   }
 
@@ -132,20 +133,20 @@ final class ScriptedConsumerGroupFixture {
             null,
             Map.of(
                 joined.memberId(),
-                ConsumerProtocolSerde.assignment(allPartitions, subscription, world.image())));
+                ConsumerProtocolSerde.assignment(allPartitions, subscription, simulator.image())));
     List<ClassicSyncGroupResult> responses = new ArrayList<>();
-    world.withShard(
+    simulator.withShard(
         (shard, out) ->
             shard
                 .classic()
-                .sync(ConsumerGroupSimulator.GROUP, request, responses::add, world.nowMs, out));
+                .sync(ConsumerGroupSimulator.GROUP, request, responses::add, simulator.nowMs, out));
     assertEquals(ErrorCode.NONE, awaitSingleResponse(responses).error());
     return joined.memberId();
   }
 
   private <T> T awaitSingleResponse(List<T> responses) {
-    world.advanceTime(0);
-    world.checkReplay();
+    simulator.advanceTime(0);
+    simulator.checkReplay();
     assertEquals(1, responses.size());
     return responses.get(0);
   }

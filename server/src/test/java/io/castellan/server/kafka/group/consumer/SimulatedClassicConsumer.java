@@ -32,7 +32,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   private static final int HEARTBEAT_MS = 3_000;
   private static final int REBALANCE_MS = 2 * ConsumerGroupSimulator.SESSION_MS;
 
-  private final ConsumerGroupSimulator world;
+  private final ConsumerGroupSimulator simulator;
   private final String name;
   private final boolean cooperative;
   private final Set<TopicIdPartition> ownedPartitions = new HashSet<>();
@@ -52,11 +52,11 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   private long lastHeartbeatMs;
   private int requestNumber;
 
-  SimulatedClassicConsumer(ConsumerGroupSimulator world, String name, boolean cooperative) {
-    this.world = world;
+  SimulatedClassicConsumer(ConsumerGroupSimulator simulator, String name, boolean cooperative) {
+    this.simulator = simulator;
     this.name = name;
     this.cooperative = cooperative;
-    this.lastHeartbeatMs = world.nowMs;
+    this.lastHeartbeatMs = simulator.nowMs;
   }
 
   @Override
@@ -67,7 +67,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   @Override
   public void checkSessionTimeout() {
     if (!ownedPartitions.isEmpty()
-        && world.nowMs - lastHeartbeatMs >= ConsumerGroupSimulator.SESSION_MS) {
+        && simulator.nowMs - lastHeartbeatMs >= ConsumerGroupSimulator.SESSION_MS) {
       ownedPartitions.clear();
       rejoin();
     }
@@ -76,11 +76,11 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   @Override
   public void step() {
     checkSessionTimeout();
-    if (awaitingResponse && world.nowMs - requestSentMs > requestTimeoutMs) {
+    if (awaitingResponse && simulator.nowMs - requestSentMs > requestTimeoutMs) {
       awaitingResponse = false;
       rejoin();
     }
-    if (awaitingResponse || world.nowMs < nextMs) {
+    if (awaitingResponse || simulator.nowMs < nextMs) {
       return;
     }
     if (!joined) {
@@ -98,7 +98,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   }
 
   private List<Integer> partitions(String topic) {
-    TopicImage image = requireNonNull(world.image().topic(topic));
+    TopicImage image = requireNonNull(simulator.image().topic(topic));
     return image.partitions().stream().map(partition -> partition.partition()).toList();
   }
 
@@ -108,18 +108,18 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     }
     joined = false;
     assignedPartitionCounts = "";
-    nextMs = world.nowMs;
+    nextMs = simulator.nowMs;
   }
 
   private int beginRequest(int limitMs) {
     awaitingResponse = true;
-    requestSentMs = world.nowMs;
+    requestSentMs = simulator.nowMs;
     requestTimeoutMs = limitMs;
     return ++requestNumber;
   }
 
   private boolean isLost() {
-    return !world.faultsDisabled && world.random.nextInt(20) == 0;
+    return !simulator.faultsDisabled && simulator.random.nextInt(20) == 0;
   }
 
   /**
@@ -131,7 +131,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       return false;
     }
     awaitingResponse = false;
-    nextMs = world.nowMs + 100;
+    nextMs = simulator.nowMs + 100;
     return true;
   }
 
@@ -155,7 +155,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
             true,
             true);
     if (!isLost()) {
-      world.withShard(
+      simulator.withShard(
           (shard, out) ->
               shard
                   .classic()
@@ -167,7 +167,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
                           onJoined(response);
                         }
                       },
-                      world.nowMs,
+                      simulator.nowMs,
                       out));
     }
   }
@@ -175,7 +175,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
   private List<ConsumerProtocol.TopicPartitions> owned() {
     List<ConsumerProtocol.TopicPartitions> owned = new ArrayList<>();
     for (String topic : TOPICS) {
-      Uuid topicId = requireNonNull(world.image().topic(topic)).id();
+      Uuid topicId = requireNonNull(simulator.image().topic(topic)).id();
       owned.add(
           new ConsumerProtocol.TopicPartitions(
               topic,
@@ -202,29 +202,30 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
 
   private Map<String, Bytes> assign(List<ClassicJoinGroupResult.JoinedMember> members) {
     assignedPartitionCounts = partitionCounts();
-    Map<String, List<ConsumerProtocol.TopicPartitions>> shares = new HashMap<>();
+    Map<String, List<ConsumerProtocol.TopicPartitions>> partitionsByMember = new HashMap<>();
     Map<TopicIdPartition, String> owners = owners(members);
     int next = 0;
     for (String topic : TOPICS) {
-      Uuid topicId = requireNonNull(world.image().topic(topic)).id();
+      Uuid topicId = requireNonNull(simulator.image().topic(topic)).id();
       for (int partition : partitions(topic)) {
         String assignee = members.get(next++ % members.size()).memberId();
         String owner = owners.getOrDefault(new TopicIdPartition(topicId, partition), assignee);
         if (owner.equals(assignee)) {
           // a partition that another member owns is left unassigned until that member revokes it
-          shares
+          partitionsByMember
               .computeIfAbsent(assignee, member -> new ArrayList<>())
               .add(new ConsumerProtocol.TopicPartitions(topic, List.of(partition)));
         }
       }
     }
     Map<String, Bytes> assigned = new HashMap<>();
-    shares.forEach(
-        (member, share) ->
+    partitionsByMember.forEach(
+        (member, memberPartitions) ->
             assigned.put(
                 member,
                 Bytes.wrap(
-                    GroupRecordSerde.serialize(1, new ConsumerProtocol.Assignment(share, null)))));
+                    GroupRecordSerde.serialize(
+                        1, new ConsumerProtocol.Assignment(memberPartitions, null)))));
     return assigned;
   }
 
@@ -236,7 +237,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
         .forEach(
             member ->
                 ConsumerProtocolSerde.toTopicIdPartitions(
-                        subscription(member).ownedPartitions(), world.image())
+                        subscription(member).ownedPartitions(), simulator.image())
                     .forEach(partition -> owners.put(partition, member.memberId())));
     return owners;
   }
@@ -248,11 +249,11 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
 
   private void sync() {
     int number = beginRequest(REBALANCE_MS + 5_000);
-    long sentMs = world.nowMs;
+    long sentMs = simulator.nowMs;
     ClassicSyncGroupRequest sync =
         new ClassicSyncGroupRequest(id, null, generation, "consumer", "range", assignments);
     if (!isLost()) {
-      world.withShard(
+      simulator.withShard(
           (shard, out) ->
               shard
                   .classic()
@@ -264,7 +265,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
                           onSynced(response, sentMs);
                         }
                       },
-                      world.nowMs,
+                      simulator.nowMs,
                       out));
     }
   }
@@ -276,10 +277,11 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       ConsumerProtocol.Assignment decoded =
           requireNonNull(ConsumerProtocolSerde.assignment(response.assignment()));
       Set<TopicIdPartition> assigned =
-          ConsumerProtocolSerde.toTopicIdPartitions(decoded.assignedPartitions(), world.image());
+          ConsumerProtocolSerde.toTopicIdPartitions(
+              decoded.assignedPartitions(), simulator.image());
       ownedPartitions.clear();
       ownedPartitions.addAll(assigned);
-      nextMs = world.nowMs + HEARTBEAT_MS;
+      nextMs = simulator.nowMs + HEARTBEAT_MS;
       if (!assigned.containsAll(claimed)) {
         // rejoin, so that the next rebalance gives the revoked partitions to other members
         rejoin();
@@ -303,16 +305,16 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
 
   private void heartbeat() {
     int number = beginRequest(5_000);
-    long sentMs = world.nowMs;
+    long sentMs = simulator.nowMs;
     if (isLost()) {
       return;
     }
-    world.withShard(
+    simulator.withShard(
         (shard, out) -> {
           ErrorCode error =
               shard
                   .classic()
-                  .heartbeat(ConsumerGroupSimulator.GROUP, id, null, generation, world.nowMs);
+                  .heartbeat(ConsumerGroupSimulator.GROUP, id, null, generation, simulator.nowMs);
           if (acceptResponse(number)) {
             onHeartbeatResponse(error, sentMs);
           }
@@ -323,7 +325,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
     switch (error) {
       case NONE -> {
         lastHeartbeatMs = sentMs;
-        nextMs = world.nowMs + HEARTBEAT_MS;
+        nextMs = simulator.nowMs + HEARTBEAT_MS;
       }
       case REBALANCE_IN_PROGRESS, ILLEGAL_GENERATION, UNKNOWN_MEMBER_ID -> {
         onError(error);
@@ -335,18 +337,24 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
 
   @Override
   public void commit() {
-    world.commit(id, generation);
+    simulator.commit(id, generation);
   }
 
   @Override
   public void leave() {
     ownedPartitions.clear();
     if (!isLost()) {
-      world.withShard(
+      simulator.withShard(
           (shard, out) ->
               shard
                   .classic()
-                  .leave(ConsumerGroupSimulator.GROUP, id, null, response -> {}, world.nowMs, out));
+                  .leave(
+                      ConsumerGroupSimulator.GROUP,
+                      id,
+                      null,
+                      response -> {},
+                      simulator.nowMs,
+                      out));
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.Set;
  * consuming if it gets no response for a session timeout. Its requests and responses may be lost.
  */
 final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
-  private final ConsumerGroupSimulator world;
+  private final ConsumerGroupSimulator simulator;
   private final String id;
   private final List<String> topics;
   private final String regex;
@@ -32,12 +32,12 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
   private int requestNumber;
 
   SimulatedKip848Consumer(
-      ConsumerGroupSimulator world, String id, List<String> topics, String regex) {
-    this.world = world;
+      ConsumerGroupSimulator simulator, String id, List<String> topics, String regex) {
+    this.simulator = simulator;
     this.id = id;
     this.topics = topics;
     this.regex = regex;
-    this.lastHeartbeatMs = world.nowMs;
+    this.lastHeartbeatMs = simulator.nowMs;
   }
 
   @Override
@@ -47,20 +47,20 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
 
   @Override
   public void checkSessionTimeout() {
-    if (world.nowMs - lastHeartbeatMs >= ConsumerGroupSimulator.SESSION_MS) {
+    if (simulator.nowMs - lastHeartbeatMs >= ConsumerGroupSimulator.SESSION_MS) {
       rejoin();
-      lastHeartbeatMs = world.nowMs;
+      lastHeartbeatMs = simulator.nowMs;
     }
   }
 
   @Override
   public void step() {
     checkSessionTimeout();
-    if (awaitingResponse && world.nowMs - requestSentMs > ConsumerGroupSimulator.HEARTBEAT_MS) {
+    if (awaitingResponse && simulator.nowMs - requestSentMs > ConsumerGroupSimulator.HEARTBEAT_MS) {
       awaitingResponse = false; // the response was lost
       sendFullRequest = true;
     }
-    if (!awaitingResponse && world.nowMs >= nextMs) {
+    if (!awaitingResponse && simulator.nowMs >= nextMs) {
       sendHeartbeat();
     }
   }
@@ -74,13 +74,15 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
 
   private void sendHeartbeat() {
     awaitingResponse = true;
-    requestSentMs = world.nowMs;
+    requestSentMs = simulator.nowMs;
     int number = ++requestNumber;
     boolean joins = epoch == 0;
     if (isLost()) {
       // the connection drops after the request is delivered, and the client retries
-      ConsumerHeartbeatRequest broken = heartbeat(sendFullRequest);
-      world.withGroup((group, out) -> group.heartbeat(broken, lost -> {}, world.nowMs, out), joins);
+      ConsumerHeartbeatRequest firstAttempt = heartbeat(sendFullRequest);
+      simulator.withGroup(
+          (group, out) -> group.heartbeat(firstAttempt, lostResponse -> {}, simulator.nowMs, out),
+          joins);
       sendFullRequest = true;
     }
     ConsumerHeartbeatRequest heartbeat = heartbeat(sendFullRequest);
@@ -88,8 +90,8 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
     if (isLost()) {
       return;
     }
-    long sentMs = world.nowMs;
-    world.withGroup(
+    long sentMs = simulator.nowMs;
+    simulator.withGroup(
         (group, out) ->
             group.heartbeat(
                 heartbeat,
@@ -98,7 +100,7 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
                     onResponse(response, sentMs);
                   }
                 },
-                world.nowMs,
+                simulator.nowMs,
                 out),
         joins);
   }
@@ -120,7 +122,7 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
   }
 
   private boolean isLost() {
-    return !world.faultsDisabled && world.random.nextInt(20) == 0;
+    return !simulator.faultsDisabled && simulator.random.nextInt(20) == 0;
   }
 
   private void onResponse(ConsumerHeartbeatResult response, long sentMs) {
@@ -128,33 +130,33 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
     if (response.error() == ErrorCode.FENCED_MEMBER_EPOCH
         || response.error() == ErrorCode.UNKNOWN_MEMBER_ID) {
       rejoin();
-      nextMs = world.nowMs;
+      nextMs = simulator.nowMs;
       return;
     }
     if (response.error() != ErrorCode.NONE) {
       sendFullRequest = true;
-      nextMs = world.nowMs + 100;
+      nextMs = simulator.nowMs + 100;
       return;
     }
     lastHeartbeatMs = sentMs;
     epoch = response.epoch();
-    nextMs = world.nowMs + response.heartbeatIntervalMs();
+    nextMs = simulator.nowMs + response.heartbeatIntervalMs();
     Set<TopicIdPartition> assignment = response.assignment();
     if (assignment != null && !assignment.equals(reportedPartitions)) {
-      if (world.mutation != ConsumerGroupSimulationBug.CONSUME_AFTER_REVOCATION) {
+      if (simulator.injectedBug != ConsumerGroupSimulationBug.CONSUME_AFTER_REVOCATION) {
         ownedPartitions.retainAll(assignment);
       }
       ownedPartitions.addAll(assignment);
       reportedPartitions.clear();
       reportedPartitions.addAll(assignment);
       sendFullRequest = true;
-      nextMs = world.nowMs; // acknowledge the assignment immediately
+      nextMs = simulator.nowMs; // acknowledge the assignment immediately
     }
   }
 
   @Override
   public void commit() {
-    world.commit(id, epoch);
+    simulator.commit(id, epoch);
   }
 
   @Override
@@ -162,13 +164,13 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
     ownedPartitions.clear();
     reportedPartitions.clear();
     if (!isLost()) {
-      world.withGroup(
+      simulator.withGroup(
           (group, out) ->
               group.heartbeat(
                   new ConsumerHeartbeatRequest(
                       id, -1, null, null, id, "", -1, null, null, null, null, topic -> true),
                   response -> {},
-                  world.nowMs,
+                  simulator.nowMs,
                   out),
           false);
     }

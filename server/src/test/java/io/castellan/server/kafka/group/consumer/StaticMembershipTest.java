@@ -15,63 +15,63 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests static membership (KIP-345) in the KIP-848 protocol. */
 class StaticMembershipTest {
-  private final ScriptedConsumerGroupFixture members = new ScriptedConsumerGroupFixture();
-  private final ConsumerGroupSimulator world = members.world;
+  private final ScriptedConsumerGroupFixture fixture = new ScriptedConsumerGroupFixture();
+  private final ConsumerGroupSimulator simulator = fixture.simulator;
 
   @ParameterizedTest
   @CsvSource({"m, false", "m, true", "again, false", "again, true"})
   void staticMemberRejoinsWithSameAssignmentWithoutRebalance(
       String rejoinMemberId, boolean toAnotherCoordinator) {
-    int epoch = members.join("m", "i").epoch();
+    int epoch = fixture.join("m", "i").epoch();
     assertEquals(
-        LEAVE_STATIC_MEMBER_EPOCH, members.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH).epoch());
+        LEAVE_STATIC_MEMBER_EPOCH, fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH).epoch());
     if (toAnotherCoordinator) {
-      world.failOver();
+      simulator.failOver();
     }
 
-    ConsumerHeartbeatResult rejoined = members.join(rejoinMemberId, "i");
+    ConsumerHeartbeatResult rejoined = fixture.join(rejoinMemberId, "i");
 
     assertEquals(epoch, rejoined.epoch());
-    assertEquals(members.allPartitions, rejoined.assignment());
+    assertEquals(fixture.allPartitions, rejoined.assignment());
   }
 
   @Test
   void heartbeatInSameBatchAsTemporaryLeaveDoesNotCancelTheLeave() {
-    int epoch = members.join("m", "i").epoch();
-    members.send("other", null, 0, Set.of()); // keeps a write in flight
-    members.send("m", "i", epoch, Set.of());
-    members.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    int epoch = fixture.join("m", "i").epoch();
+    fixture.send("other", null, 0, Set.of()); // keeps a write in flight
+    fixture.send("m", "i", epoch, Set.of());
+    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
 
-    assertEquals(ErrorCode.NONE, members.join("again", "i").error());
+    assertEquals(ErrorCode.NONE, fixture.join("again", "i").error());
   }
 
   @Test
   void rejectsJoinWithUnreleasedInstanceId() {
-    int epoch = members.join("m", "i").epoch();
-    assertEquals(ErrorCode.UNRELEASED_INSTANCE_ID, members.join("twin", "i").error());
-    world.failOver();
-    assertEquals(ErrorCode.UNRELEASED_INSTANCE_ID, members.join("twin", "i").error());
+    int epoch = fixture.join("m", "i").epoch();
+    assertEquals(ErrorCode.UNRELEASED_INSTANCE_ID, fixture.join("twin", "i").error());
+    simulator.failOver();
+    assertEquals(ErrorCode.UNRELEASED_INSTANCE_ID, fixture.join("twin", "i").error());
     assertEquals(
-        members.allPartitions,
-        members.heartbeat("m", "i", epoch, members.allPartitions).assignment());
-    members.heartbeat("m", "i", -1);
-    assertEquals(members.allPartitions, members.join("twin", "i").assignment());
+        fixture.allPartitions,
+        fixture.heartbeat("m", "i", epoch, fixture.allPartitions).assignment());
+    fixture.heartbeat("m", "i", -1);
+    assertEquals(fixture.allPartitions, fixture.join("twin", "i").assignment());
   }
 
   @Test
   void fencesReplacedStaticMember() {
-    int epoch = members.join("m", "i").epoch();
-    members.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
-    assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, members.heartbeat("m", "i", epoch).error());
-    members.join("again", "i");
+    int epoch = fixture.join("m", "i").epoch();
+    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, fixture.heartbeat("m", "i", epoch).error());
+    fixture.join("again", "i");
 
     for (int sentEpoch : List.of(epoch, -1, LEAVE_STATIC_MEMBER_EPOCH)) {
-      assertEquals(ErrorCode.FENCED_INSTANCE_ID, members.heartbeat("m", "i", sentEpoch).error());
-      assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, members.heartbeat("m", "other", sentEpoch).error());
+      assertEquals(ErrorCode.FENCED_INSTANCE_ID, fixture.heartbeat("m", "i", sentEpoch).error());
+      assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fixture.heartbeat("m", "other", sentEpoch).error());
     }
     assertEquals(
-        members.allPartitions,
-        members.heartbeat("again", "i", epoch, members.allPartitions).assignment());
+        fixture.allPartitions,
+        fixture.heartbeat("again", "i", epoch, fixture.allPartitions).assignment());
   }
 
   /**
@@ -80,37 +80,37 @@ class StaticMembershipTest {
    */
   @Test
   void reservesAssignmentOfDepartedStaticMemberForOneSessionTimeout() {
-    int first = members.join("m", "i").epoch();
-    int epoch = members.join("other", null).epoch();
-    members.heartbeat("m", "i", first, members.allPartitions);
-    members.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    int first = fixture.join("m", "i").epoch();
+    int epoch = fixture.join("other", null).epoch();
+    fixture.heartbeat("m", "i", first, fixture.allPartitions);
+    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
 
-    world.advanceTime(ConsumerGroupSimulator.SESSION_MS - 1);
-    assertEquals(2, requireNonNull(members.heartbeat("other", null, epoch).assignment()).size());
-    world.advanceTime(1);
-    assertEquals(members.allPartitions, members.heartbeat("other", null, epoch).assignment());
+    simulator.advanceTime(ConsumerGroupSimulator.SESSION_MS - 1);
+    assertEquals(2, requireNonNull(fixture.heartbeat("other", null, epoch).assignment()).size());
+    simulator.advanceTime(1);
+    assertEquals(fixture.allPartitions, fixture.heartbeat("other", null, epoch).assignment());
   }
 
   @Test
   void classicStaticMemberRejoinsWithConsumerProtocol() {
-    String old = members.createClassicGroup("i");
+    String old = fixture.createClassicGroup("i");
 
-    assertEquals(members.allPartitions, members.join("m", "i").assignment());
+    assertEquals(fixture.allPartitions, fixture.join("m", "i").assignment());
 
-    assertEquals(GroupKind.CONSUMER, members.kind());
-    assertEquals(ErrorCode.FENCED_INSTANCE_ID, members.joinClassic(old, "i").error());
+    assertEquals(GroupKind.CONSUMER, fixture.kind());
+    assertEquals(ErrorCode.FENCED_INSTANCE_ID, fixture.joinClassic(old, "i").error());
   }
 
   @Test
   void staticMemberRejoinsWithClassicProtocol() {
-    members.join("m", "i");
-    members.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    fixture.join("m", "i");
+    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
 
-    ClassicJoinGroupResult rejoined = members.joinClassic("", "i");
+    ClassicJoinGroupResult rejoined = fixture.joinClassic("", "i");
 
-    assertEquals(GroupKind.CLASSIC, members.kind());
-    world.failOver();
-    assertEquals(ErrorCode.FENCED_INSTANCE_ID, members.joinClassic("m", "i").error());
-    assertEquals(ErrorCode.NONE, members.joinClassic(rejoined.memberId(), "i").error());
+    assertEquals(GroupKind.CLASSIC, fixture.kind());
+    simulator.failOver();
+    assertEquals(ErrorCode.FENCED_INSTANCE_ID, fixture.joinClassic("m", "i").error());
+    assertEquals(ErrorCode.NONE, fixture.joinClassic(rejoined.memberId(), "i").error());
   }
 }

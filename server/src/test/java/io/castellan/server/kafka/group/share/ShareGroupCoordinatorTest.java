@@ -60,7 +60,7 @@ class ShareGroupCoordinatorTest {
   }
 
   private ShareGroup newGroup() {
-    ShareGroupStateClient states =
+    ShareGroupStateClient stateClient =
         new ShareGroupStateClient() {
           @Override
           public void initialize(
@@ -81,9 +81,11 @@ class ShareGroupCoordinatorTest {
           @Override
           public void replaceWith(Group successor) {}
         };
-    MemberHeartbeatConfig times = new MemberHeartbeatConfig(SESSION_MS, 100);
+    MemberHeartbeatConfig heartbeatConfig = new MemberHeartbeatConfig(SESSION_MS, 100);
     return new ShareGroup(
-        "g", new ShareGroupContext(10, id -> times, () -> cluster, states), shardHandle);
+        "g",
+        new ShareGroupContext(10, id -> heartbeatConfig, () -> cluster, stateClient),
+        shardHandle);
   }
 
   private void applyEffects(CoordinatorEffects out) {
@@ -133,18 +135,18 @@ class ShareGroupCoordinatorTest {
   }
 
   private ShareGroup replayed() {
-    ShareGroup read = newGroup();
+    ShareGroup reloaded = newGroup();
     for (CoordinatorRecord record : log) {
       ByteBuf key = Unpooled.wrappedBuffer(record.key());
-      short kind = key.readShort();
+      short keyVersion = key.readShort();
       assertEquals("g", readString(key));
       byte[] value = record.value();
-      read.load(
-          kind,
+      reloaded.load(
+          keyVersion,
           key.isReadable() ? readString(key) : "",
           value == null ? null : Unpooled.wrappedBuffer(value));
     }
-    return read;
+    return reloaded;
   }
 
   private static String readString(ByteBuf in) {

@@ -30,42 +30,43 @@ class ShareGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void allPartitionsGetAssignedAndNoProgressIsLost(long seed) {
-    ShareGroupSimulator world = new ShareGroupSimulator(seed);
+    ShareGroupSimulator simulator = new ShareGroupSimulator(seed);
     List<SimulatedShareConsumer> members = new ArrayList<>();
     int deletions = 0;
     for (int step = 0; step < STEPS; step++) {
-      int roll = world.random.nextInt(400);
+      int roll = simulator.random.nextInt(400);
       if (roll < 3 && members.size() < 5) {
-        members.add(new SimulatedShareConsumer(world, "m" + step));
+        members.add(new SimulatedShareConsumer(simulator, "m" + step));
       } else if (roll < 6 && !members.isEmpty()) {
-        members.remove(world.random.nextInt(members.size())).leave();
+        members.remove(simulator.random.nextInt(members.size())).leave();
       } else if (roll == 6 && !members.isEmpty()) {
         // the member crashes without leaving
-        members.remove(world.random.nextInt(members.size()));
-      } else if (roll == 7 && world.partitionCount() < MAX_PARTITIONS) {
-        world.addPartition();
+        members.remove(simulator.random.nextInt(members.size()));
+      } else if (roll == 7 && simulator.partitionCount() < MAX_PARTITIONS) {
+        simulator.addPartition();
       } else if (roll < 20 && members.isEmpty()) {
-        world.delete(
+        simulator.delete(
             error -> {
               if (error == ErrorCode.NONE) {
-                world.states.checkNoStateRemains();
+                simulator.shareCoordinator.checkNoStateRemains();
               }
             });
         deletions++;
       }
       members.forEach(SimulatedShareConsumer::step);
-      world.step();
+      simulator.step();
     }
     if (members.isEmpty()) {
-      members.add(new SimulatedShareConsumer(world, "last"));
+      members.add(new SimulatedShareConsumer(simulator, "last"));
     }
-    world.faultsDisabled = true;
-    world.states.faultsDisabled = true;
-    for (int step = 0; step < 20 * STEPS && !hasConverged(world, members); step++) {
+    simulator.faultsDisabled = true;
+    simulator.shareCoordinator.faultsDisabled = true;
+    for (int step = 0; step < 20 * STEPS && !hasConverged(simulator, members); step++) {
       members.forEach(SimulatedShareConsumer::step);
-      world.step();
+      simulator.step();
     }
-    assertTrue(hasConverged(world, members), () -> "group did not converge: " + members + world);
+    assertTrue(
+        hasConverged(simulator, members), () -> "group did not converge: " + members + simulator);
     assertTrue(seed > 0 || deletions > 0, "the simulation never attempted a group deletion");
   }
 
@@ -73,29 +74,29 @@ class ShareGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void coordinatorSurvivesCorruptGroupRecords(long seed) {
-    ShareGroupSimulator world = new ShareGroupSimulator(seed);
+    ShareGroupSimulator simulator = new ShareGroupSimulator(seed);
     List<SimulatedShareConsumer> members = new ArrayList<>();
     for (int round = 0; round < 20; round++) {
-      members.add(new SimulatedShareConsumer(world, "m" + round));
+      members.add(new SimulatedShareConsumer(simulator, "m" + round));
       for (int step = 0; step < 100; step++) {
         members.forEach(SimulatedShareConsumer::step);
-        world.step();
+        simulator.step();
       }
       if (members.size() > 3) {
         members.remove(0).leave();
       }
       if (round > 3) {
-        world.corruptLog();
+        simulator.corruptLog();
       }
     }
   }
 
   private static boolean hasConverged(
-      ShareGroupSimulator world, List<SimulatedShareConsumer> members) {
+      ShareGroupSimulator simulator, List<SimulatedShareConsumer> members) {
     Set<TopicIdPartition> assigned = new HashSet<>();
     members.forEach(member -> assigned.addAll(member.assignedPartitions()));
-    return world.isIdle()
-        && assigned.size() == world.partitionCount()
+    return simulator.isIdle()
+        && assigned.size() == simulator.partitionCount()
         && members.stream().noneMatch(member -> member.assignedPartitions().isEmpty());
   }
 }

@@ -44,7 +44,7 @@ final class ShareGroupSimulator {
   private static final Uuid TOPIC = new Uuid(1, 2);
 
   final Random random;
-  final SimulatedShareCoordinator states;
+  final SimulatedShareCoordinator shareCoordinator;
   long nowMs = 1_000_000;
 
   /** Disables fault injection, so that everything in flight succeeds. */
@@ -69,7 +69,7 @@ final class ShareGroupSimulator {
 
   ShareGroupSimulator(long seed) {
     random = new Random(seed);
-    states = new SimulatedShareCoordinator(random);
+    shareCoordinator = new SimulatedShareCoordinator(random);
     addPartition();
     shard = replayed(new CoordinatorEffects());
   }
@@ -99,47 +99,49 @@ final class ShareGroupSimulator {
    * coordinator is replaced.
    */
   private final class RecordingStateClient implements ShareGroupStateClient {
-    private final SharePartitionStateInitializer real =
+    private final SharePartitionStateInitializer delegate =
         new SharePartitionStateInitializer(
-            states,
+            shareCoordinator,
             (groupId, epochCallback) ->
                 deliver((group, out) -> epochCallback.accept(group.epoch())),
-            (groupId, begun) ->
-                deliver((group, out) -> group.onStateInitialized(begun, nowMs, out)),
-            (groupId, ended) -> deliver((group, out) -> group.onStateDeleted(ended, nowMs, out)));
+            (groupId, initialized) ->
+                deliver((group, out) -> group.onStateInitialized(initialized, nowMs, out)),
+            (groupId, deleted) ->
+                deliver((group, out) -> group.onStateDeleted(deleted, nowMs, out)));
     private @Nullable GroupCoordinatorShard owner;
 
-    private void deliver(GroupAction request) {
+    private void deliver(GroupAction action) {
       if (shard.equals(owner)) {
-        withGroup(request, false);
+        withGroup(action, false);
       }
     }
 
     @Override
     public void initialize(
         String groupId, int stateEpoch, Map<TopicIdPartition, Long> startOffsets) {
-      states.onInitializeRequested(startOffsets.keySet());
-      real.initialize(groupId, stateEpoch, startOffsets);
+      shareCoordinator.onInitializeRequested(startOffsets.keySet());
+      delegate.initialize(groupId, stateEpoch, startOffsets);
     }
 
     @Override
     public void delete(String groupId, Set<TopicIdPartition> partitions) {
-      states.onDeleteRequested(partitions);
-      real.delete(groupId, partitions);
+      shareCoordinator.onDeleteRequested(partitions);
+      delegate.delete(groupId, partitions);
     }
   }
 
   /** Returns a new coordinator loaded from the log. */
   private GroupCoordinatorShard replayed(CoordinatorEffects out) {
     RecordingStateClient stateClient = new RecordingStateClient();
-    MemberHeartbeatConfig times = new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS);
-    ShareGroupContext context = new ShareGroupContext(100, id -> times, () -> image, stateClient);
+    MemberHeartbeatConfig heartbeatConfig = new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS);
+    ShareGroupContext context =
+        new ShareGroupContext(100, id -> heartbeatConfig, () -> image, stateClient);
     GroupCoordinatorShard fresh =
         new GroupCoordinatorShard(
             new ClassicGroupFactory(
                 new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000), () -> "id"),
             1_000_000_000,
-            Map.of(GroupKind.SHARE, (id, seat) -> new ShareGroup(id, context, seat)));
+            Map.of(GroupKind.SHARE, (id, shardHandle) -> new ShareGroup(id, context, shardHandle)));
     stateClient.owner = fresh;
     for (CoordinatorRecord record : log.values()) {
       byte[] value = record.value();
@@ -161,14 +163,14 @@ final class ShareGroupSimulator {
     void run(ShareGroup group, CoordinatorEffects out);
   }
 
-  void withGroup(GroupAction request, boolean createIfAbsent) {
+  void withGroup(GroupAction action, boolean createIfAbsent) {
     CoordinatorEffects out = new CoordinatorEffects();
     shard.withGroup(
         GROUP,
         GroupKind.SHARE,
         ShareGroup.class,
         createIfAbsent,
-        group -> request.run(group, out),
+        group -> action.run(group, out),
         error -> {},
         nowMs,
         out);
@@ -204,9 +206,9 @@ final class ShareGroupSimulator {
     nowMs += random.nextInt(100);
     int roll = random.nextInt(faultsDisabled ? 90 : 100);
     if (roll < 60) {
-      write();
+      completeNextAppend();
     } else if (roll < 90) {
-      states.step();
+      shareCoordinator.step();
     } else if (roll >= 98) {
       failOver();
     }
@@ -218,7 +220,7 @@ final class ShareGroupSimulator {
     checkReplay();
   }
 
-  private void write() {
+  private void completeNextAppend() {
     CoordinatorEffects.Append append = appends.poll();
     if (append == null) {
       return;
@@ -266,7 +268,7 @@ final class ShareGroupSimulator {
     }
     logMayDiverge = false;
     deleting = false;
-    states.onFailOver();
+    shareCoordinator.onFailOver();
     CoordinatorEffects out = new CoordinatorEffects();
     shard = replayed(out);
     applyEffects(out);
@@ -275,18 +277,18 @@ final class ShareGroupSimulator {
   /** Corrupts the log and fails over to a coordinator that loads it. */
   void corruptLog() {
     corrupted = true;
-    states.checksDisabled = true;
-    List<CoordinatorRecord> left =
+    shareCoordinator.checksDisabled = true;
+    List<CoordinatorRecord> corruptedRecords =
         CoordinatorLogCorruptor.corrupt(List.copyOf(log.values()), random);
     log.clear();
-    left.forEach(record -> log.put(Bytes.wrap(record.key()), record));
+    corruptedRecords.forEach(record -> log.put(Bytes.wrap(record.key()), record));
     failOver();
   }
 
   // ---- invariants ----
 
   boolean isIdle() {
-    return appends.isEmpty() && states.isIdle();
+    return appends.isEmpty() && shareCoordinator.isIdle();
   }
 
   /** Checks that replaying the log yields the coordinator's current state. */

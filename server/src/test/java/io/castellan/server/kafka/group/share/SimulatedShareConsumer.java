@@ -8,15 +8,15 @@ import java.util.Set;
 
 /** A simulated share group member whose requests and responses may be lost or repeated. */
 final class SimulatedShareConsumer {
-  private final ShareGroupSimulator world;
+  private final ShareGroupSimulator simulator;
   private final String id;
   private final Set<TopicIdPartition> assignedPartitions = new HashSet<>();
   private int epoch;
   private boolean sendFullRequest = true;
   private long nextMs;
 
-  SimulatedShareConsumer(ShareGroupSimulator world, String id) {
-    this.world = world;
+  SimulatedShareConsumer(ShareGroupSimulator simulator, String id) {
+    this.simulator = simulator;
     this.id = id;
   }
 
@@ -25,10 +25,10 @@ final class SimulatedShareConsumer {
   }
 
   void step() {
-    if (world.nowMs < nextMs) {
+    if (simulator.nowMs < nextMs) {
       return;
     }
-    nextMs = world.nowMs + ShareGroupSimulator.HEARTBEAT_MS;
+    nextMs = simulator.nowMs + ShareGroupSimulator.HEARTBEAT_MS;
     ShareHeartbeatRequest heartbeat =
         new ShareHeartbeatRequest(id, epoch, null, id, "/h", sendFullRequest ? List.of("t") : null);
     sendFullRequest = true;
@@ -37,15 +37,17 @@ final class SimulatedShareConsumer {
     }
     if (isLost()) {
       // the connection drops after the request is delivered, and the client retries
-      world.withGroup(
-          (group, out) -> group.heartbeat(heartbeat, lost -> {}, world.nowMs, out), epoch == 0);
+      simulator.withGroup(
+          (group, out) -> group.heartbeat(heartbeat, lostResponse -> {}, simulator.nowMs, out),
+          epoch == 0);
     }
-    world.withGroup(
-        (group, out) -> group.heartbeat(heartbeat, this::onResponse, world.nowMs, out), epoch == 0);
+    simulator.withGroup(
+        (group, out) -> group.heartbeat(heartbeat, this::onResponse, simulator.nowMs, out),
+        epoch == 0);
   }
 
   private boolean isLost() {
-    return !world.faultsDisabled && world.random.nextInt(20) == 0;
+    return !simulator.faultsDisabled && simulator.random.nextInt(20) == 0;
   }
 
   private void onResponse(ShareHeartbeatResult response) {
@@ -59,12 +61,12 @@ final class SimulatedShareConsumer {
     } else if (response.error() == ErrorCode.NONE && response.epoch() >= 0) {
       sendFullRequest = false;
       epoch = response.epoch();
-      nextMs = Math.min(nextMs, world.nowMs + response.heartbeatIntervalMs());
+      nextMs = Math.min(nextMs, simulator.nowMs + response.heartbeatIntervalMs());
       Set<TopicIdPartition> assignment = response.assignment();
       if (assignment != null) {
         assignedPartitions.clear();
         assignedPartitions.addAll(assignment);
-        assignedPartitions.forEach(world.states::read);
+        assignedPartitions.forEach(simulator.shareCoordinator::read);
       }
     }
   }
@@ -72,8 +74,8 @@ final class SimulatedShareConsumer {
   /** Sends a heartbeat that leaves the group. */
   void leave() {
     ShareHeartbeatRequest leaveRequest = new ShareHeartbeatRequest(id, -1, null, id, "/h", null);
-    world.withGroup(
-        (group, out) -> group.heartbeat(leaveRequest, response -> {}, world.nowMs, out), false);
+    simulator.withGroup(
+        (group, out) -> group.heartbeat(leaveRequest, response -> {}, simulator.nowMs, out), false);
   }
 
   @Override

@@ -41,7 +41,7 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   /** Disables the invariant checks, because the group's own log is corrupt. */
   boolean checksDisabled;
 
-  private record State(int epoch, boolean isRead) {}
+  private record State(int epoch, boolean isConsumed) {}
 
   SimulatedShareCoordinator(Random random) {
     this.random = random;
@@ -79,7 +79,7 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   void checkNoStateRemains() {
     states.forEach(
         (key, state) -> {
-          if (state.isRead) {
+          if (state.isConsumed) {
             throw new AssertionError("Share state remains after the group was deleted: " + key);
           }
         });
@@ -87,7 +87,7 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
 
   private void replace(SharePartitionKey key, @Nullable State state) {
     State before = state == null ? states.remove(key) : states.put(key, state);
-    if (before != null && before.isRead && !deleting.contains(key) && !checksDisabled) {
+    if (before != null && before.isConsumed && !deleting.contains(key) && !checksDisabled) {
       throw new AssertionError("Share group progress was lost for " + key);
     }
   }

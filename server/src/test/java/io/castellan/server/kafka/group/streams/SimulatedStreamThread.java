@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedStreamThread {
   final String memberId;
   private final String processId;
-  private final StreamsGroupSimulator world;
+  private final StreamsGroupSimulator simulator;
 
   private int epoch;
   private SortedMap<TaskId, StreamsTaskRole> ownedTasks = new TreeMap<>();
@@ -26,8 +26,8 @@ final class SimulatedStreamThread {
   private boolean sendFullRequest = true;
   private boolean awaitingResponse;
 
-  SimulatedStreamThread(StreamsGroupSimulator world, String memberId, String processId) {
-    this.world = world;
+  SimulatedStreamThread(StreamsGroupSimulator simulator, String memberId, String processId) {
+    this.simulator = simulator;
     this.memberId = memberId;
     this.processId = processId;
   }
@@ -43,7 +43,7 @@ final class SimulatedStreamThread {
 
   /** Either applies a pending assignment or sends a heartbeat. */
   void step() {
-    if (pendingAssignment != null && world.random.nextBoolean()) {
+    if (pendingAssignment != null && simulator.random.nextBoolean()) {
       applyAssignment(pendingAssignment);
     } else if (!awaitingResponse) {
       heartbeat();
@@ -85,23 +85,23 @@ final class SimulatedStreamThread {
             null,
             null,
             false);
-    boolean responseArrives = world.faultsDisabled || world.random.nextInt(10) > 0;
-    if (!world.faultsDisabled && world.random.nextInt(20) == 0) {
+    boolean responseArrives = simulator.faultsDisabled || simulator.random.nextInt(10) > 0;
+    if (!simulator.faultsDisabled && simulator.random.nextInt(20) == 0) {
       sendFullRequest = true; // the request is lost
       return;
     }
     awaitingResponse = true;
     sendFullRequest = false;
-    boolean twice = !world.faultsDisabled && !joins && world.random.nextInt(20) == 0;
-    world.send(request, outcome -> onResponse(outcome, responseArrives));
-    if (twice) {
-      world.send(request, outcome -> {});
+    boolean sendTwice = !simulator.faultsDisabled && !joins && simulator.random.nextInt(20) == 0;
+    simulator.send(request, outcome -> onResponse(outcome, responseArrives));
+    if (sendTwice) {
+      simulator.send(request, outcome -> {});
     }
   }
 
   private void onResponse(StreamsHeartbeatResult outcome, boolean arrives) {
     awaitingResponse = false;
-    world.createTopics(outcome.topicsToCreate());
+    simulator.createTopics(outcome.topicsToCreate());
     if (!arrives) {
       sendFullRequest = true;
       return;
@@ -130,7 +130,7 @@ final class SimulatedStreamThread {
       case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, REBALANCE_IN_PROGRESS ->
           sendFullRequest = true;
       default -> {
-        if (!world.isCorrupted()) {
+        if (!simulator.isCorrupted()) {
           throw new AssertionError(memberId + ": " + error + " " + response.errorMessage());
         }
       }
@@ -143,15 +143,18 @@ final class SimulatedStreamThread {
       SortedMap<TaskId, StreamsTaskRole> assigned) {
     Objects.requireNonNull(ids)
         .forEach(
-            part ->
-                part.partitions()
-                    .forEach(p -> assigned.put(new TaskId(part.subtopologyId(), p), role)));
+            subtopologyTasks ->
+                subtopologyTasks
+                    .partitions()
+                    .forEach(
+                        p -> assigned.put(new TaskId(subtopologyTasks.subtopologyId(), p), role)));
   }
 
   private List<Request.TaskIds> tasks(StreamsTaskRole role) {
     List<Request.TaskIds> ids = new ArrayList<>();
     StreamsGroupRecordSerde.partitions(ownedTasks, role)
-        .forEach((part, partitions) -> ids.add(new Request.TaskIds(part, partitions)));
+        .forEach(
+            (subtopologyId, partitions) -> ids.add(new Request.TaskIds(subtopologyId, partitions)));
     return ids;
   }
 

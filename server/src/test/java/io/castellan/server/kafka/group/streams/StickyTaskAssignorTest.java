@@ -75,8 +75,8 @@ class StickyTaskAssignorTest {
   @Test
   void assignsTaskToMemberWithMostRecentState() {
     TaskId task = new TaskId("0", 0);
-    MemberSpec leftovers = new MemberSpec("a", "p1", Map.of(), Map.of(task, 100L), List.of());
-    MemberSpec more = new MemberSpec("b", "p2", Map.of(), Map.of(task, 900L), List.of());
+    MemberSpec olderState = new MemberSpec("a", "p1", Map.of(), Map.of(task, 100L), List.of());
+    MemberSpec newerState = new MemberSpec("b", "p2", Map.of(), Map.of(task, 900L), List.of());
     MemberSpec standby =
         new MemberSpec("c", "p3", Map.of(task, StreamsTaskRole.STANDBY), Map.of(), List.of());
 
@@ -85,10 +85,11 @@ class StickyTaskAssignorTest {
 
     assertEquals(
         Map.of(task, StreamsTaskRole.ACTIVE),
-        StickyTaskAssignor.assign(List.of(leftovers, more), subtopologies, 0).get("b"));
+        StickyTaskAssignor.assign(List.of(olderState, newerState), subtopologies, 0).get("b"));
     assertEquals(
         Map.of(task, StreamsTaskRole.ACTIVE),
-        StickyTaskAssignor.assign(List.of(leftovers, more, standby), subtopologies, 0).get("c"));
+        StickyTaskAssignor.assign(List.of(olderState, newerState, standby), subtopologies, 0)
+            .get("c"));
   }
 
   @Test
@@ -140,30 +141,31 @@ class StickyTaskAssignorTest {
             member(member.getKey(), member.getValue(), previous == null ? Map.of() : previous));
       }
 
-      Map<String, SortedMap<TaskId, StreamsTaskRole>> now =
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> assignment =
           StickyTaskAssignor.assign(candidates, subtopologies, replicas);
 
-      check(now, members, subtopologies, replicas);
+      assertValidAssignment(assignment, members, subtopologies, replicas);
       assertEquals(
-          maxRetainableTasks(before, members.keySet(), subtopologies), retainedTasks(before, now));
-      assertStandbysBalanced(now, members);
+          maxRetainableTasks(before, members.keySet(), subtopologies),
+          retainedTasks(before, assignment));
+      assertStandbysBalanced(assignment, members);
       List<MemberSpec> again = new ArrayList<>();
-      members.forEach((id, process) -> again.add(member(id, process, tasksOf(now, id))));
+      members.forEach((id, process) -> again.add(member(id, process, tasksOf(assignment, id))));
       Collections.shuffle(again, random);
       assertEquals(
-          now,
+          assignment,
           StickyTaskAssignor.assign(again, subtopologies, replicas),
           "reassigning the result must move no tasks");
       Collections.shuffle(candidates, random);
       assertEquals(
-          now,
+          assignment,
           StickyTaskAssignor.assign(candidates, subtopologies, replicas),
           "member order must not affect the assignment");
-      before = now;
+      before = assignment;
     }
   }
 
-  private static void check(
+  private static void assertValidAssignment(
       Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned,
       Map<String, String> members,
       List<ConfiguredTopology.ConfiguredSubtopology> subtopologies,
@@ -181,11 +183,11 @@ class StickyTaskAssignorTest {
                       "a process has the same task twice");
                 }));
     int processes = new HashSet<>(members.values()).size();
-    for (ConfiguredTopology.ConfiguredSubtopology part : subtopologies) {
-      for (int p = 0; p < part.taskCount(); p++) {
+    for (ConfiguredTopology.ConfiguredSubtopology subtopology : subtopologies) {
+      for (int p = 0; p < subtopology.taskCount(); p++) {
         List<StreamsTaskRole> assignedTasks =
-            roles.getOrDefault(new TaskId(part.id(), p), List.of());
-        int standbys = part.isStateful() ? Math.min(replicas, processes - 1) : 0;
+            roles.getOrDefault(new TaskId(subtopology.id(), p), List.of());
+        int standbys = subtopology.isStateful() ? Math.min(replicas, processes - 1) : 0;
         assertEquals(1, assignedTasks.stream().filter(StreamsTaskRole.ACTIVE::equals).count());
         assertEquals(
             standbys, assignedTasks.stream().filter(StreamsTaskRole.STANDBY::equals).count());
@@ -207,32 +209,32 @@ class StickyTaskAssignorTest {
       List<ConfiguredTopology.ConfiguredSubtopology> subtopologies) {
     int tasks =
         subtopologies.stream().mapToInt(ConfiguredTopology.ConfiguredSubtopology::taskCount).sum();
-    int even = tasks / members.size();
-    long stay = 0;
-    long wantMore = 0;
+    int minQuota = tasks / members.size();
+    long retained = 0;
+    long membersAboveQuota = 0;
     for (Map.Entry<String, SortedMap<TaskId, StreamsTaskRole>> member : before.entrySet()) {
       if (members.contains(member.getKey())) {
         long previous = count(member.getValue(), StreamsTaskRole.ACTIVE);
-        stay += Math.min(previous, even);
-        wantMore += previous > even ? 1 : 0;
+        retained += Math.min(previous, minQuota);
+        membersAboveQuota += previous > minQuota ? 1 : 0;
       }
     }
-    return stay + Math.min(wantMore, tasks % members.size());
+    return retained + Math.min(membersAboveQuota, tasks % members.size());
   }
 
   private static long retainedTasks(
       Map<String, SortedMap<TaskId, StreamsTaskRole>> before,
-      Map<String, SortedMap<TaskId, StreamsTaskRole>> now) {
-    long stay = 0;
-    for (Map.Entry<String, SortedMap<TaskId, StreamsTaskRole>> member : now.entrySet()) {
+      Map<String, SortedMap<TaskId, StreamsTaskRole>> assignment) {
+    long retained = 0;
+    for (Map.Entry<String, SortedMap<TaskId, StreamsTaskRole>> member : assignment.entrySet()) {
       Map<TaskId, StreamsTaskRole> previous = before.getOrDefault(member.getKey(), new TreeMap<>());
-      stay +=
+      retained +=
           member.getValue().entrySet().stream()
               .filter(task -> task.getValue() == StreamsTaskRole.ACTIVE)
               .filter(task -> previous.get(task.getKey()) == StreamsTaskRole.ACTIVE)
               .count();
     }
-    return stay;
+    return retained;
   }
 
   /** Asserts that moving any standby task would not improve the balance. */
@@ -264,19 +266,19 @@ class StickyTaskAssignorTest {
   void placesStandbysOnProcessesWithDifferentTags() {
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 12, true));
-    Map<String, SortedMap<TaskId, StreamsTaskRole>> now = new HashMap<>();
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> assignment = new HashMap<>();
     for (int zones : new int[] {1, 2}) {
       // in the first round all processes are in the same zone
       List<MemberSpec> members = new ArrayList<>();
       for (int i = 0; i < 6; i++) {
-        Map<TaskId, StreamsTaskRole> previous = now.getOrDefault("m" + i, new TreeMap<>());
+        Map<TaskId, StreamsTaskRole> previous = assignment.getOrDefault("m" + i, new TreeMap<>());
         members.add(tagged("m" + i, "p" + i, previous, "zone-" + i % zones));
       }
-      now = StickyTaskAssignor.assign(members, subtopologies, 1);
+      assignment = StickyTaskAssignor.assign(members, subtopologies, 1);
     }
 
     Map<TaskId, Set<Integer>> zones = new HashMap<>();
-    now.forEach(
+    assignment.forEach(
         (id, assignedTasks) ->
             assignedTasks
                 .keySet()
@@ -286,8 +288,8 @@ class StickyTaskAssignorTest {
                             .computeIfAbsent(task, t -> new HashSet<>())
                             .add((id.charAt(1) - '0') % 2)));
     assertEquals(12, zones.size());
-    zones.forEach((task, in) -> assertEquals(Set.of(0, 1), in, task.toString()));
-    now.values().forEach(assignedTasks -> assertEquals(4, assignedTasks.size()));
+    zones.forEach((task, taskZones) -> assertEquals(Set.of(0, 1), taskZones, task.toString()));
+    assignment.values().forEach(assignedTasks -> assertEquals(4, assignedTasks.size()));
   }
 
   @ParameterizedTest
@@ -297,18 +299,18 @@ class StickyTaskAssignorTest {
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 1 + random.nextInt(12), true));
     int replicas = 1 + random.nextInt(2);
-    Map<String, SortedMap<TaskId, StreamsTaskRole>> now = Map.of();
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> assignment = Map.of();
     for (int round = 0; round < 4; round++) {
       List<MemberSpec> members = new ArrayList<>();
       int count = 2 + random.nextInt(7);
       for (int i = 0; i < count; i++) {
-        Map<TaskId, StreamsTaskRole> previous = now.getOrDefault("m" + i, new TreeMap<>());
+        Map<TaskId, StreamsTaskRole> previous = assignment.getOrDefault("m" + i, new TreeMap<>());
         members.add(tagged("m" + i, "p" + i, previous, "z" + i % 3, i % 4 == 0 ? "" : "c" + i % 2));
       }
-      now = StickyTaskAssignor.assign(members, subtopologies, replicas);
+      assignment = StickyTaskAssignor.assign(members, subtopologies, replicas);
       List<MemberSpec> again = new ArrayList<>();
       for (MemberSpec member : members) {
-        Map<TaskId, StreamsTaskRole> assignedTasks = tasksOf(now, member.memberId());
+        Map<TaskId, StreamsTaskRole> assignedTasks = tasksOf(assignment, member.memberId());
         again.add(
             new MemberSpec(
                 member.memberId(), member.processId(), assignedTasks, Map.of(), member.tags()));
@@ -316,7 +318,7 @@ class StickyTaskAssignorTest {
       Collections.shuffle(again, random);
 
       assertEquals(
-          now,
+          assignment,
           StickyTaskAssignor.assign(again, subtopologies, replicas),
           "reassigning the result must move no tasks");
     }
@@ -342,8 +344,8 @@ class StickyTaskAssignorTest {
         .forEach(
             (task, role) -> {
               if (role == StreamsTaskRole.ACTIVE) {
-                String copy = tasksOf(first, "b").containsKey(task) ? "b" : "c";
-                assertEquals(StreamsTaskRole.ACTIVE, tasksOf(second, copy).get(task));
+                String standbyMember = tasksOf(first, "b").containsKey(task) ? "b" : "c";
+                assertEquals(StreamsTaskRole.ACTIVE, tasksOf(second, standbyMember).get(task));
               }
             });
     assertEquals(6, tasksOf(second, "b").size());

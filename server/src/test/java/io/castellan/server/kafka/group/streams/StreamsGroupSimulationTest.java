@@ -49,77 +49,78 @@ class StreamsGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void coordinatorSurvivesCorruptGroupRecords(long seed) {
-    StreamsGroupSimulator world = new StreamsGroupSimulator(seed);
-    world.setTopic("text", PARTITIONS);
+    StreamsGroupSimulator simulator = new StreamsGroupSimulator(seed);
+    simulator.setTopic("text", PARTITIONS);
     List<SimulatedStreamThread> threads = new ArrayList<>();
     for (int round = 0; round < 30; round++) {
-      threads.add(new SimulatedStreamThread(world, "m" + round, "p" + round % 3));
+      threads.add(new SimulatedStreamThread(simulator, "m" + round, "p" + round % 3));
       for (int step = 0; step < 60; step++) {
-        threads.get(world.random.nextInt(threads.size())).step();
-        world.commitAppend();
-        world.advanceTime(world.random.nextInt(500));
-        world.group().describe();
+        threads.get(simulator.random.nextInt(threads.size())).step();
+        simulator.commitAppend();
+        simulator.advanceTime(simulator.random.nextInt(500));
+        simulator.group().describe();
       }
       if (threads.size() > 3) {
         threads.remove(0); // the member crashes without leaving
       }
       if (round > 3) {
-        world.corruptLog();
+        simulator.corruptLog();
       }
     }
   }
 
   private static void runSimulation(long seed, boolean respondBeforeCommit) {
-    StreamsGroupSimulator world = new StreamsGroupSimulator(seed);
-    world.respondBeforeCommit = respondBeforeCommit;
-    world.settings =
+    StreamsGroupSimulator simulator = new StreamsGroupSimulator(seed);
+    simulator.respondBeforeCommit = respondBeforeCommit;
+    simulator.options =
         new StreamsGroupOptions(
             45_000,
             5_000,
             100,
             60_000,
             10_000,
-            world.random.nextInt(2) * 3_000,
-            world.random.nextInt(2) * 1_000,
-            world.random.nextInt(3),
+            simulator.random.nextInt(2) * 3_000,
+            simulator.random.nextInt(2) * 1_000,
+            simulator.random.nextInt(3),
             List.of());
-    world.setTopic("text", PARTITIONS);
+    simulator.setTopic("text", PARTITIONS);
     List<SimulatedStreamThread> live = new ArrayList<>();
     int number = 0;
     for (int step = 0; step < STEPS; step++) {
-      if (live.isEmpty() || (live.size() < 6 && world.random.nextInt(150) == 0)) {
-        live.add(new SimulatedStreamThread(world, "m" + number, "p" + number++ % 3));
+      if (live.isEmpty() || (live.size() < 6 && simulator.random.nextInt(150) == 0)) {
+        live.add(new SimulatedStreamThread(simulator, "m" + number, "p" + number++ % 3));
       }
-      if (live.size() > 1 && world.random.nextInt(200) == 0) {
+      if (live.size() > 1 && simulator.random.nextInt(200) == 0) {
         // the member crashes without leaving
-        live.remove(world.random.nextInt(live.size()));
+        live.remove(simulator.random.nextInt(live.size()));
       }
-      live.get(world.random.nextInt(live.size())).step();
-      step(world);
+      live.get(simulator.random.nextInt(live.size())).step();
+      step(simulator);
       checkSingleActiveOwner(live);
     }
-    world.faultsDisabled = true;
-    int left = 20 * STEPS;
-    while (left-- > 0 && !hasConverged(world, live)) {
+    simulator.faultsDisabled = true;
+    int stepsLeft = 20 * STEPS;
+    while (stepsLeft-- > 0 && !hasConverged(simulator, live)) {
       live.forEach(SimulatedStreamThread::step);
-      step(world);
+      step(simulator);
     }
     assertTrue(
-        left > 0, () -> "group did not converge: " + world.group().stateAsString() + " " + live);
+        stepsLeft > 0,
+        () -> "group did not converge: " + simulator.group().stateAsString() + " " + live);
     assertEquals(2 * PARTITIONS, countActive(live));
   }
 
-  private static void step(StreamsGroupSimulator world) {
-    int roll = world.random.nextInt(100);
+  private static void step(StreamsGroupSimulator simulator) {
+    int roll = simulator.random.nextInt(100);
     if (roll < 60) {
-      world.commitAppend();
-    } else if (roll < 98 || world.faultsDisabled) {
-      world.advanceTime(world.random.nextInt(500));
+      simulator.commitAppend();
+    } else if (roll < 98 || simulator.faultsDisabled) {
+      simulator.advanceTime(simulator.random.nextInt(500));
     } else {
-      world.failOver();
+      simulator.failOver();
     }
-    world.assertOneOwner();
-    world.assertReplayMatches();
+    simulator.assertOneOwner();
+    simulator.assertReplayMatches();
   }
 
   /** Checks on the client side that no two threads run the same active task. */
@@ -139,20 +140,20 @@ class StreamsGroupSimulationTest {
   }
 
   private static boolean hasConverged(
-      StreamsGroupSimulator world, List<SimulatedStreamThread> live) {
-    return world.group().stateAsString().equals("Stable")
-        && world.group().tables().members.rows().size() == live.size()
+      StreamsGroupSimulator simulator, List<SimulatedStreamThread> live) {
+    return simulator.group().stateAsString().equals("Stable")
+        && simulator.group().tables().members.rows().size() == live.size()
         && live.stream()
             .allMatch(
                 thread -> {
-                  Map<TaskId, StreamsTaskRole> known = new HashMap<>();
-                  world
+                  Map<TaskId, StreamsTaskRole> assigned = new HashMap<>();
+                  simulator
                       .group()
                       .tables()
                       .currentAssignmentOf(thread.memberId)
                       .assigned()
-                      .forEach((task, hold) -> known.put(task, hold.role()));
-                  return known.equals(thread.ownedTasks());
+                      .forEach((task, roleAndEpoch) -> assigned.put(task, roleAndEpoch.role()));
+                  return assigned.equals(thread.ownedTasks());
                 });
   }
 

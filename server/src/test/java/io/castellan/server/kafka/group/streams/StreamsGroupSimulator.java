@@ -43,7 +43,7 @@ final class StreamsGroupSimulator {
   /** Injects a bug: responses are sent before their records are committed. */
   boolean respondBeforeCommit;
 
-  StreamsGroupOptions settings =
+  StreamsGroupOptions options =
       new StreamsGroupOptions(45_000, 5_000, 100, 60_000, 10_000, 0, 0, 0, List.of());
 
   private ClusterImage cluster = ClusterImage.empty("cluster");
@@ -81,7 +81,7 @@ final class StreamsGroupSimulator {
   }
 
   private StreamsGroup newGroup() {
-    return new StreamsGroup(GROUP, new NoOpShardHandle(), id -> settings, () -> cluster);
+    return new StreamsGroup(GROUP, new NoOpShardHandle(), id -> options, () -> cluster);
   }
 
   StreamsGroup group() {
@@ -215,9 +215,9 @@ final class StreamsGroupSimulator {
     CoordinatorEffects closeEffects = new CoordinatorEffects();
     group.close(ErrorCode.NOT_COORDINATOR, nowMs, closeEffects);
     closeEffects.responses().forEach(Runnable::run);
-    List<CoordinatorEffects.Append> lost = new ArrayList<>(appends);
+    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorEffects.Append append : lost) {
+    for (CoordinatorEffects.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
@@ -260,10 +260,10 @@ final class StreamsGroupSimulator {
   /** Corrupts the log and fails over to a coordinator that loads it. */
   void corruptLog() {
     corrupted = true;
-    List<CoordinatorRecord> left =
+    List<CoordinatorRecord> corruptedRecords =
         CoordinatorLogCorruptor.corrupt(List.copyOf(log.values()), random);
     log.clear();
-    left.forEach(record -> log.put(Arrays.toString(record.key()), record));
+    corruptedRecords.forEach(record -> log.put(Arrays.toString(record.key()), record));
     failOver();
   }
 
@@ -281,30 +281,31 @@ final class StreamsGroupSimulator {
   void assertOneOwner() {
     Map<TaskId, String> active = new HashMap<>();
     Map<String, String> onProcess = new HashMap<>();
-    StreamsGroupPersistentState rows = group.tables();
-    rows.currentAssignments
+    StreamsGroupPersistentState tables = group.tables();
+    tables
+        .currentAssignments
         .rows()
         .forEach(
-            (memberId, progress) -> {
-              MemberMetadata member = rows.members.get(memberId);
+            (memberId, assignment) -> {
+              MemberMetadata member = tables.members.get(memberId);
               if (member == null) {
                 throw new AssertionError("Tasks are assigned to an unknown member: " + memberId);
               }
               String processId = member.processId();
-              Map<TaskId, StreamsTaskRoleAndEpoch> all = new TreeMap<>(progress.assigned());
-              progress
+              Map<TaskId, StreamsTaskRoleAndEpoch> all = new TreeMap<>(assignment.assigned());
+              assignment
                   .pendingRevocation()
                   .forEach(
-                      (task, hold) -> {
-                        if (hold.role() == StreamsTaskRole.ACTIVE) {
-                          all.put(task, hold);
+                      (task, roleAndEpoch) -> {
+                        if (roleAndEpoch.role() == StreamsTaskRole.ACTIVE) {
+                          all.put(task, roleAndEpoch);
                         } else {
-                          all.putIfAbsent(task, hold);
+                          all.putIfAbsent(task, roleAndEpoch);
                         }
                       });
               all.forEach(
-                  (task, hold) -> {
-                    if (hold.role() == StreamsTaskRole.ACTIVE) {
+                  (task, roleAndEpoch) -> {
+                    if (roleAndEpoch.role() == StreamsTaskRole.ACTIVE) {
                       expectNone(active.put(task, memberId), task, memberId);
                     }
                     expectNone(onProcess.put(processId + task, memberId), task, memberId);
@@ -332,17 +333,17 @@ final class StreamsGroupSimulator {
     }
   }
 
-  private static String tables(StreamsGroupPersistentState rows) {
-    return rows.group.get()
+  private static String tables(StreamsGroupPersistentState state) {
+    return state.group.get()
         + "\n"
-        + rows.targetEpoch.get()
+        + state.targetEpoch.get()
         + "\n"
-        + rows.topology()
+        + state.topology()
         + "\n"
-        + new TreeMap<>(rows.members.rows())
+        + new TreeMap<>(state.members.rows())
         + "\n"
-        + new TreeMap<>(rows.targetAssignments.rows())
+        + new TreeMap<>(state.targetAssignments.rows())
         + "\n"
-        + new TreeMap<>(rows.currentAssignments.rows());
+        + new TreeMap<>(state.currentAssignments.rows());
   }
 }

@@ -26,24 +26,27 @@ import org.junit.jupiter.api.Test;
  * Apache Kafka 4.4.
  */
 class StreamsGroupTest {
-  private final StreamsGroupSimulator world = new StreamsGroupSimulator(0);
+  private final StreamsGroupSimulator simulator = new StreamsGroupSimulator(0);
 
   @BeforeEach
-  void topics() {
-    world.faultsDisabled = true;
-    world.setTopic("text", 2);
+  void createSourceTopic() {
+    simulator.faultsDisabled = true;
+    simulator.setTopic("text", 2);
   }
 
   // ---- request helpers ----
 
   private static List<TaskIds> ids(String... tasks) {
-    TreeMap<String, List<Integer>> byPart = new TreeMap<>();
+    TreeMap<String, List<Integer>> bySubtopology = new TreeMap<>();
     for (String task : tasks) {
       String[] parts = task.split("_", 2);
-      byPart.computeIfAbsent(parts[0], p -> new ArrayList<>()).add(Integer.valueOf(parts[1]));
+      bySubtopology
+          .computeIfAbsent(parts[0], p -> new ArrayList<>())
+          .add(Integer.valueOf(parts[1]));
     }
     List<TaskIds> ids = new ArrayList<>();
-    byPart.forEach((part, partitions) -> ids.add(new TaskIds(part, partitions)));
+    bySubtopology.forEach(
+        (subtopologyId, partitions) -> ids.add(new TaskIds(subtopologyId, partitions)));
     return ids;
   }
 
@@ -97,10 +100,10 @@ class StreamsGroupTest {
 
   private Response send(Request request) {
     List<StreamsHeartbeatResult> responses = new ArrayList<>();
-    world.send(request, responses::add);
-    world.commitAll();
+    simulator.send(request, responses::add);
+    simulator.commitAll();
     assertEquals(1, responses.size());
-    world.createTopics(responses.get(0).topicsToCreate());
+    simulator.createTopics(responses.get(0).topicsToCreate());
     return responses.get(0).response();
   }
 
@@ -110,7 +113,9 @@ class StreamsGroupTest {
     if (tasks == null) {
       return "unchanged";
     }
-    tasks.forEach(part -> text.append(part.subtopologyId()).append(part.partitions()));
+    tasks.forEach(
+        subtopologyTasks ->
+            text.append(subtopologyTasks.subtopologyId()).append(subtopologyTasks.partitions()));
     return text.toString();
   }
 
@@ -132,8 +137,8 @@ class StreamsGroupTest {
   @Test
   void heartbeatInSameBatchAsTemporaryLeaveDoesNotCancelTheLeave() {
     int epoch = send(join("a", "i", 0)).memberEpoch();
-    world.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
-    world.send(heartbeat("a", "i", epoch, null), outcome -> {});
+    simulator.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
+    simulator.send(heartbeat("a", "i", epoch, null), outcome -> {});
     send(heartbeat("a", "i", -2, null));
 
     assertEquals(0, send(join("a2", "i", 0)).errorCode());
@@ -142,16 +147,16 @@ class StreamsGroupTest {
   @Test
   void memberWithHeartbeatQueuedBehindWriteIsNotEvicted() {
     int epoch = send(join("a", null, 0)).memberEpoch();
-    world.advanceTime(44_000);
-    world.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
+    simulator.advanceTime(44_000);
+    simulator.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
     List<StreamsHeartbeatResult> queued = new ArrayList<>();
-    world.send(heartbeat("a", null, epoch, null), queued::add);
-    world.advanceTime(2_000);
-    world.commitAll();
+    simulator.send(heartbeat("a", null, epoch, null), queued::add);
+    simulator.advanceTime(2_000);
+    simulator.commitAll();
     assertEquals(List.of("a", "b"), memberIds());
     assertEquals(0, queued.get(0).response().errorCode());
-    world.advanceTime(45_000);
-    world.commitAll();
+    simulator.advanceTime(45_000);
+    simulator.commitAll();
     assertEquals(List.of(), memberIds());
   }
 
@@ -162,14 +167,14 @@ class StreamsGroupTest {
     send(join("b", null, 0));
     for (int i = 0; i < 2; i++) {
       assertEquals(0, send(heartbeat("a", null, epoch, null)).errorCode());
-      world.advanceTime(31_000);
-      world.commitAll();
+      simulator.advanceTime(31_000);
+      simulator.commitAll();
     }
     assertFalse(memberIds().contains("a"));
   }
 
   private List<String> memberIds() {
-    return world.group().describe().members().stream()
+    return simulator.group().describe().members().stream()
         .map(DescribedStreamsGroup.Member::id)
         .sorted()
         .toList();
@@ -177,7 +182,8 @@ class StreamsGroupTest {
 
   @Test
   void fullGroupAdmitsOnlyExistingMembers() {
-    world.settings = new StreamsGroupOptions(45_000, 5_000, 2, 60_000, 10_000, 0, 0, 0, List.of());
+    simulator.options =
+        new StreamsGroupOptions(45_000, 5_000, 2, 60_000, 10_000, 0, 0, 0, List.of());
     send(join("a", null, 0));
     send(join("b", "i", 0));
     send(heartbeat("b", "i", -2, null));
@@ -205,7 +211,7 @@ class StreamsGroupTest {
     assertEquals(3, next.memberEpoch());
     assertEquals("0[0, 1]1[0, 1]", active(next));
     assertEquals(List.of(), statuses(next));
-    assertEquals("Stable", world.group().stateAsString());
+    assertEquals("Stable", simulator.group().stateAsString());
   }
 
   @Test
@@ -217,27 +223,27 @@ class StreamsGroupTest {
     Response revoking = send(heartbeat("a", null, epoch, null));
     Response waiting = send(heartbeat("b", null, joined.memberEpoch(), null));
     Response released = send(heartbeat("a", null, epoch, ids("0_0", "1_0")));
-    Response given = send(heartbeat("b", null, waiting.memberEpoch(), null));
+    Response granted = send(heartbeat("b", null, waiting.memberEpoch(), null));
 
     assertEquals("", active(joined));
     assertEquals("0[0]1[0]", active(revoking));
     assertEquals("unchanged", active(waiting));
     assertEquals(epoch + 1, released.memberEpoch());
-    assertEquals("0[1]1[1]", active(given));
-    assertEquals("Stable", world.group().stateAsString());
+    assertEquals("0[1]1[1]", active(granted));
+    assertEquals("Stable", simulator.group().stateAsString());
   }
 
   @Test
   void firstAssignmentWaitsForInitialRebalanceDelay() {
-    world.settings =
+    simulator.options =
         new StreamsGroupOptions(45_000, 5_000, 100, 60_000, 10_000, 3_000, 1_000, 0, List.of());
-    world.setTopic("by-word", 2);
-    world.setTopic("counts", 2);
+    simulator.setTopic("by-word", 2);
+    simulator.setTopic("counts", 2);
 
     Response first = send(join("a", null, 0));
     Response second = send(join("b", null, 0));
-    world.advanceTime(3_000);
-    world.commitAll();
+    simulator.advanceTime(3_000);
+    simulator.commitAll();
     Response next = send(heartbeat("a", null, first.memberEpoch(), null));
 
     assertEquals(
@@ -246,7 +252,7 @@ class StreamsGroupTest {
     assertEquals(
         "Assignment delayed due to the configured initial rebalance delay.",
         statusList(first).get(0).statusDetail());
-    assertEquals("Reconciling", world.group().stateAsString());
+    assertEquals("Reconciling", simulator.group().stateAsString());
   }
 
   /**
@@ -268,12 +274,12 @@ class StreamsGroupTest {
 
   @Test
   void assignsTasksWhenPreviousCoordinatorClockWasAhead() {
-    world.settings =
+    simulator.options =
         new StreamsGroupOptions(45_000, 5_000, 100, 60_000, 10_000, 0, 1_000, 0, List.of());
-    world.setTopic("by-word", 2);
-    world.setTopic("counts", 2);
+    simulator.setTopic("by-word", 2);
+    simulator.setTopic("counts", 2);
     int epoch = send(join("a", null, 0)).memberEpoch();
-    world.failOver(-600_000);
+    simulator.failOver(-600_000);
 
     Response joined = send(join("b", null, 0));
     send(heartbeat("a", null, epoch, ids("0_0", "1_0")));
@@ -284,26 +290,26 @@ class StreamsGroupTest {
 
   @Test
   void doesNotRevokeTasksBeforeMetadataArrives() {
-    world.setTopic("by-word", 2);
-    world.setTopic("counts", 2);
+    simulator.setTopic("by-word", 2);
+    simulator.setTopic("counts", 2);
     send(join("a", null, 0));
     send(join("b", null, 0));
-    world.clearMetadata();
+    simulator.clearMetadata();
 
     send(heartbeat("b", null, -1, null));
 
-    assertEquals(2, world.group().tables().targetOf("a").size());
+    assertEquals(2, simulator.group().tables().targetOf("a").size());
   }
 
   @Test
   void offsetRetentionStartsWhenLastMemberLeaves() {
     send(join("a", null, 0));
-    assertEquals(-1, world.group().retention().retentionStartMs("text", 5));
-    long leftMs = world.nowMs;
+    assertEquals(-1, simulator.group().retention().retentionStartMs("text", 5));
+    long leftMs = simulator.nowMs;
     send(heartbeat("a", null, -1, null));
-    world.advanceTime(1_000);
+    simulator.advanceTime(1_000);
 
-    assertEquals(leftMs, world.group().retention().retentionStartMs("text", 5));
+    assertEquals(leftMs, simulator.group().retention().retentionStartMs("text", 5));
   }
 
   @Test
@@ -319,7 +325,7 @@ class StreamsGroupTest {
         ErrorCode.INVALID_REQUEST,
         "Topology updates are not supported yet.",
         send(join("c", null, 2)));
-    assertNull(world.group().tables().members.get("c"));
+    assertNull(simulator.group().tables().members.get("c"));
   }
 
   @Test
@@ -350,56 +356,56 @@ class StreamsGroupTest {
     int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
     send(heartbeat("a", null, epoch, null)); // starts the revocation for member a
-    world.advanceTime(40_000);
+    simulator.advanceTime(40_000);
     send(heartbeat("a", null, epoch, null));
-    world.advanceTime(10_000); // member b has sent no heartbeat for 50 s
-    world.commitAll();
+    simulator.advanceTime(10_000); // member b has sent no heartbeat for 50 s
+    simulator.commitAll();
 
-    assertEquals(List.of("a"), List.copyOf(world.group().tables().members.rows().keySet()));
+    assertEquals(List.of("a"), List.copyOf(simulator.group().tables().members.rows().keySet()));
 
-    world.advanceTime(12_000); // member a has not revoked its tasks for 62 s
-    world.commitAll();
+    simulator.advanceTime(12_000); // member a has not revoked its tasks for 62 s
+    simulator.commitAll();
 
-    assertEquals("Empty", world.group().stateAsString());
+    assertEquals("Empty", simulator.group().stateAsString());
   }
 
   @Test
   void retriesMemberRemovalAfterFailedWrite() {
     send(join("a", null, 0));
-    world.send(heartbeat("a", null, -1, null), response -> {});
-    assertTrue(world.group().hasPendingMembers());
-    world.failNextAppend();
-    assertEquals(1, world.group().tables().members.rows().size());
+    simulator.send(heartbeat("a", null, -1, null), response -> {});
+    assertTrue(simulator.group().hasPendingMembers());
+    simulator.failNextAppend();
+    assertEquals(1, simulator.group().tables().members.rows().size());
 
-    world.advanceTime(2_000);
-    world.commitAll();
+    simulator.advanceTime(2_000);
+    simulator.commitAll();
 
-    assertTrue(world.group().isEmpty());
+    assertTrue(simulator.group().isEmpty());
   }
 
   @Test
   void staticMemberKeepsSessionWhenRejoinWriteFails() {
     send(join("a", "one", 0));
     send(heartbeat("a", "one", -2, null));
-    world.send(join("a2", "one", 0), response -> {});
-    world.failNextAppend();
-    world.advanceTime(20_000);
-    world.commitAll();
-    assertEquals(List.of("a"), List.copyOf(world.group().tables().members.rows().keySet()));
+    simulator.send(join("a2", "one", 0), response -> {});
+    simulator.failNextAppend();
+    simulator.advanceTime(20_000);
+    simulator.commitAll();
+    assertEquals(List.of("a"), List.copyOf(simulator.group().tables().members.rows().keySet()));
 
-    world.advanceTime(30_000);
-    world.commitAll();
+    simulator.advanceTime(30_000);
+    simulator.commitAll();
 
-    assertTrue(world.group().isEmpty());
+    assertTrue(simulator.group().isEmpty());
   }
 
   @Test
   void groupTombstonesIncludeRecordsOfJoinWhoseAppendTimedOut() {
-    world.send(join("a", null, 0), response -> {});
-    world.timeOutNextAppend();
+    simulator.send(join("a", null, 0), response -> {});
+    simulator.timeOutNextAppend();
 
-    assertTrue(world.group().isEmpty());
-    assertTrue(world.writeTombstones());
+    assertTrue(simulator.group().isEmpty());
+    assertTrue(simulator.writeTombstones());
   }
 
   @Test
@@ -433,7 +439,7 @@ class StreamsGroupTest {
 
   @Test
   void reportsMissingClientTags() {
-    world.settings =
+    simulator.options =
         new StreamsGroupOptions(
             45_000, 5_000, 100, 60_000, 10_000, 0, 0, 1, List.of("zone", "rack"));
     Request join = join("a", null, 0);
@@ -518,9 +524,9 @@ class StreamsGroupTest {
   }
 
   private ErrorCode commit(OffsetCommitterIdentity committer, int partition) {
-    return world
+    return simulator
         .group()
-        .validateOffsetCommit(committer, world.nowMs)
+        .validateOffsetCommit(committer, simulator.nowMs)
         .validate(new TopicPartition("text", partition));
   }
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests topology configuration. The expected messages are those of Apache Kafka 4.4. */
 class StreamsTopologyResolverTest {
-  private static ConfiguredTopology configure(Map<String, Integer> topics, Subtopology... parts)
-      throws StreamsGroupException {
+  private static ConfiguredTopology configure(
+      Map<String, Integer> topics, Subtopology... subtopologies) throws StreamsGroupException {
     Request request =
         new Request(
             "g",
@@ -29,7 +29,7 @@ class StreamsTopologyResolverTest {
             null,
             null,
             -1,
-            new Request.Topology(1, List.of(parts)),
+            new Request.Topology(1, List.of(subtopologies)),
             null,
             null,
             null,
@@ -220,9 +220,9 @@ class StreamsTopologyResolverTest {
         List.of(errorMessage(a, b), errorMessage(unfed), errorMessage(idle)));
   }
 
-  private static String errorMessage(Subtopology... parts) {
+  private static String errorMessage(Subtopology... subtopologies) {
     StreamsGroupException rejection =
-        assertThrows(StreamsGroupException.class, () -> configure(Map.of("in", 1), parts));
+        assertThrows(StreamsGroupException.class, () -> configure(Map.of("in", 1), subtopologies));
     assertEquals(ErrorCode.STREAMS_INVALID_TOPOLOGY, rejection.code());
     return rejection.errorMessage();
   }

@@ -28,11 +28,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests altering broker configs, including values that other tools have stored in ZooKeeper. */
 final class AlterBrokerConfigsTest {
   private final KafkaHandlerTestHarness harness = new KafkaHandlerTestHarness();
-  private RegisteredBrokerFixture joined;
+  private RegisteredBrokerFixture fixture;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
-    joined = harness.join(dir, Map.of());
+    fixture = harness.join(dir, Map.of());
   }
 
   @AfterEach
@@ -128,19 +128,24 @@ final class AlterBrokerConfigsTest {
 
   private void store(Map<String, String> settings) throws Exception {
     CompletableFuture<ErrorCode> written = new CompletableFuture<>();
-    ZkEntityConfigAdmin admin = joined.member().zkStores().entityAdmin();
+    ZkEntityConfigAdmin admin = fixture.lifecycle().zkStores().entityAdmin();
     String path = "brokers/" + BrokerConfigLayers.DEFAULT_NAME;
     admin.read(
         path,
-        (error, seen) ->
-            admin.replace(path, seen, settings, () -> written.complete(error), written::complete));
+        (error, stored) ->
+            admin.replace(
+                path, stored, settings, () -> written.complete(error), written::complete));
     assertEquals(ErrorCode.NONE, written.get(60, TimeUnit.SECONDS));
-    joined.awaitImage(
+    fixture.awaitImage(
         image -> image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).equals(settings));
   }
 
   private Map<String, String> stored() {
-    return joined.member().metadataCache().image().brokerConfig(BrokerConfigLayers.DEFAULT_NAME);
+    return fixture
+        .lifecycle()
+        .metadataCache()
+        .image()
+        .brokerConfig(BrokerConfigLayers.DEFAULT_NAME);
   }
 
   private String replace(Map<String, String> settings) throws Exception {

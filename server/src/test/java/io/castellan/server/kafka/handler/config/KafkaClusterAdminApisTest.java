@@ -48,11 +48,11 @@ final class KafkaClusterAdminApisTest {
   private static final byte BROKER = ConfigResourceTypes.BROKER;
 
   private final KafkaHandlerTestHarness harness = new KafkaHandlerTestHarness();
-  private RegisteredBrokerFixture joined;
+  private RegisteredBrokerFixture fixture;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
-    joined =
+    fixture =
         harness.join(
             dir,
             Map.of("offsets.topic.replication.factor", "1", "offsets.topic.num.partitions", "3"));
@@ -153,7 +153,7 @@ final class KafkaClusterAdminApisTest {
             new CreateTopics.Request(List.of(topic("d", 1, 1), topic("d", 1, 1)), 5000, false));
     assertEquals(1, duplicate.topics().size());
     assertEquals(ErrorCode.INVALID_REQUEST.code(), duplicate.topics().get(0).errorCode());
-    assertNull(joined.member().metadataCache().image().topic("x"));
+    assertNull(fixture.lifecycle().metadataCache().image().topic("x"));
   }
 
   @Test
@@ -161,7 +161,7 @@ final class KafkaClusterAdminApisTest {
     assertEquals(
         ErrorCode.NONE.code(), create(7, topic("v", 3, -1), true).topics().get(0).errorCode());
     assertEquals(1, create(7, topic("w", -1, -1), false).topics().get(0).numPartitions());
-    assertNull(joined.member().metadataCache().image().topic("v"));
+    assertNull(fixture.lifecycle().metadataCache().image().topic("v"));
   }
 
   @Test
@@ -188,7 +188,7 @@ final class KafkaClusterAdminApisTest {
     var byId = delete(6, null, id).responses().get(0);
     assertEquals(ErrorCode.NONE.code(), byId.errorCode());
     assertEquals("u", byId.name());
-    assertTrue(joined.member().metadataCache().image().topics().isEmpty());
+    assertTrue(fixture.lifecycle().metadataCache().image().topics().isEmpty());
     assertEquals(
         ErrorCode.NONE.code(), create(7, topic("t", 1, 1), false).topics().get(0).errorCode());
   }
@@ -233,14 +233,15 @@ final class KafkaClusterAdminApisTest {
         List.of(List.of()));
     assertCreatePartitions(ErrorCode.NONE, null, "t", 4, List.of(List.of(0)));
     assertEquals(
-        4, requireNonNull(joined.member().metadataCache().image().topic("t")).partitions().size());
+        4,
+        requireNonNull(fixture.lifecycle().metadataCache().image().topic("t")).partitions().size());
   }
 
   @Test
   void metadataRequestAutoCreatesTopic() throws Exception {
     Metadata.Response.Topic first = metadata(12, List.of(named("auto")), true).topics().get(0);
     assertEquals(ErrorCode.LEADER_NOT_AVAILABLE.code(), first.errorCode());
-    joined.awaitImage(image -> image.topic("auto") != null);
+    fixture.awaitImage(image -> image.topic("auto") != null);
     assertEquals(
         ErrorCode.NONE.code(),
         metadata(12, List.of(named("auto")), true).topics().get(0).errorCode());
@@ -263,7 +264,7 @@ final class KafkaClusterAdminApisTest {
     FindCoordinator.Response first = coordinator(3, (byte) 0);
     assertEquals(ErrorCode.COORDINATOR_NOT_AVAILABLE.code(), first.errorCode());
     assertEquals(-1, first.nodeId());
-    joined.awaitImage(image -> image.topic("__consumer_offsets") != null);
+    fixture.awaitImage(image -> image.topic("__consumer_offsets") != null);
     FindCoordinator.Response found = coordinator(3, (byte) 0);
     assertEquals(ErrorCode.NONE.code(), found.errorCode());
     assertEquals("NONE", found.errorMessage());
@@ -277,10 +278,10 @@ final class KafkaClusterAdminApisTest {
             "producer",
             "segment.bytes",
             "104857600"),
-        joined.member().metadataCache().image().topicConfig("__consumer_offsets"));
+        fixture.lifecycle().metadataCache().image().topicConfig("__consumer_offsets"));
     assertEquals(
         3,
-        requireNonNull(joined.member().metadataCache().image().topic("__consumer_offsets"))
+        requireNonNull(fixture.lifecycle().metadataCache().image().topic("__consumer_offsets"))
             .partitions()
             .size());
     assertEquals(
@@ -341,7 +342,8 @@ final class KafkaClusterAdminApisTest {
                 false));
     assertEquals(ErrorCode.NONE.code(), replaced.responses().get(0).errorCode());
     assertEquals(
-        Map.of("segment.bytes", "2048"), joined.member().metadataCache().image().topicConfig("t"));
+        Map.of("segment.bytes", "2048"),
+        fixture.lifecycle().metadataCache().image().topicConfig("t"));
   }
 
   @Test
@@ -421,7 +423,7 @@ final class KafkaClusterAdminApisTest {
     assertEquals(all, response.results().get(2).configs(), "an empty key list means all keys");
     DescribeCluster.Response cluster =
         call(ApiKey.DESCRIBE_CLUSTER, 2, new DescribeCluster.Request(true, (byte) 1, false));
-    assertEquals(joined.member().metadataCache().image().clusterId(), cluster.clusterId());
+    assertEquals(fixture.lifecycle().metadataCache().image().clusterId(), cluster.clusterId());
     assertEquals(0b1111110100000, cluster.clusterAuthorizedOperations());
     assertEquals("127.0.0.1", cluster.brokers().get(0).host());
     DescribeCluster.Response mismatched =

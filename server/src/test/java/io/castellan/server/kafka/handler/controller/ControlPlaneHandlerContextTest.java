@@ -25,18 +25,18 @@ final class ControlPlaneHandlerContextTest {
   @Test
   void rejectsStaleControllerAndBrokerEpochs(@TempDir Path dir) throws Exception {
     try (harness;
-        RegisteredBrokerFixture joined = new RegisteredBrokerFixture(dir, Map.of())) {
+        RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of())) {
       ControlPlaneHandlerContext controlPlane =
           new ControlPlaneHandlerContext(
-              joined.member().metadataCache(),
-              joined.member().zkStores(),
-              joined.member().controllerClient(),
-              joined.host(),
+              fixture.lifecycle().metadataCache(),
+              fixture.lifecycle().zkStores(),
+              fixture.lifecycle().controllerClient(),
+              fixture.stateChangeApplier(),
               new HostedPartitionRegistry());
       harness.table.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controlPlane));
       harness.table.register(StopReplica.Request.class, new StopReplicaHandler(controlPlane));
       harness.table.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controlPlane));
-      long epoch = joined.member().controllerClient().brokerEpoch();
+      long epoch = fixture.lifecycle().controllerClient().brokerEpoch();
       // This broker was elected controller with epoch 1.
       assertAllReturn(ErrorCode.STALE_CONTROLLER_EPOCH, 0, epoch);
       assertAllReturn(ErrorCode.STALE_BROKER_EPOCH, 5, epoch - 1);

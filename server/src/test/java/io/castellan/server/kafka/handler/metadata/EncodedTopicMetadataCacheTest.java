@@ -64,15 +64,17 @@ final class EncodedTopicMetadataCacheTest {
     image = image.apply(delta);
     for (int version = 0; version <= ApiKey.METADATA.maxVersion(); version++) {
       for (String listener : LISTENERS) {
-        TopicMetadataBuilder view = new TopicMetadataBuilder(image, listener, version);
+        TopicMetadataBuilder builder = new TopicMetadataBuilder(image, listener, version);
         List<Record> selected = new ArrayList<>(image.topics().values());
         selected.add(selected.size() / 2, unknown());
         // The first call encodes the changes, and the second reads them from the cache.
-        assertArrayEquals(uncachedBytes(version, cache.all(view)), bytes(version, cache.all(view)));
-        assertArrayEquals(uncachedBytes(version, cache.all(view)), bytes(version, cache.all(view)));
         assertArrayEquals(
-            uncachedBytes(version, cache.selected(view, selected)),
-            bytes(version, cache.selected(view, selected)));
+            uncachedBytes(version, cache.all(builder)), bytes(version, cache.all(builder)));
+        assertArrayEquals(
+            uncachedBytes(version, cache.all(builder)), bytes(version, cache.all(builder)));
+        assertArrayEquals(
+            uncachedBytes(version, cache.selected(builder, selected)),
+            bytes(version, cache.selected(builder, selected)));
       }
     }
   }

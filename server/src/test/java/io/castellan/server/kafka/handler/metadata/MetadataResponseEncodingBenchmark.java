@@ -46,11 +46,11 @@ final class MetadataResponseEncodingBenchmark {
     for (int topics : new int[] {100, 1000, 10_000}) {
       ClusterImage image = image(topics);
       EncodedTopicMetadataCache cache = new EncodedTopicMetadataCache();
-      TopicMetadataBuilder view = new TopicMetadataBuilder(image, "PLAINTEXT", VERSION);
-      print("all " + topics + " topics", () -> cache.all(view));
+      TopicMetadataBuilder builder = new TopicMetadataBuilder(image, "PLAINTEXT", VERSION);
+      print("all " + topics + " topics", () -> cache.all(builder));
       List<Record> all = new ArrayList<>(image.topics().values());
-      print("all topics by name", () -> cache.selected(view, all));
-      print("one topic", () -> cache.selected(view, all.subList(0, 1)));
+      print("all topics by name", () -> cache.selected(builder, all));
+      print("one topic", () -> cache.selected(builder, all.subList(0, 1)));
     }
   }
 

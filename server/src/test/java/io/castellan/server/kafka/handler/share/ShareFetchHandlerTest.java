@@ -145,12 +145,12 @@ class ShareFetchHandlerTest {
         new ShareFetchAcquireParams(memberId, 10, 10, true),
         1000,
         new ShareFetchWaiter(() -> {}),
-        reading -> {
-          LogSegmentSlice slice = reading.slice();
+        result -> {
+          LogSegmentSlice slice = result.slice();
           if (slice != null) {
             slice.release();
           }
-          count.complete(reading.count());
+          count.complete(result.count());
         });
     return await(count);
   }
@@ -286,12 +286,12 @@ class ShareFetchHandlerTest {
     assertEquals(1, fetch("quick", first));
     EventLoop loop = loops.next();
     request(loop);
-    Runnable secondIsRead = delayedReads.poll(60, TimeUnit.SECONDS);
+    Runnable secondPartitionRead = delayedReads.poll(60, TimeUnit.SECONDS);
 
     // The first partition had no records for the slow member; the release now wakes its request.
     acknowledge("quick", first, List.of(new AcknowledgementBatch(0, 0, List.of(RELEASE))));
     drain(loop, first);
-    secondIsRead.run();
+    secondPartitionRead.run();
 
     ShareFetch.Response response = responses.poll(60, TimeUnit.SECONDS);
     drain(loop, first);

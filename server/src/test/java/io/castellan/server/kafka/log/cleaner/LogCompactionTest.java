@@ -49,10 +49,10 @@ import org.junit.jupiter.api.io.TempDir;
 class LogCompactionTest {
   private static final LogCleanerThreadResources.Limits LIMITS =
       new LogCleanerThreadResources.Limits(1 << 20, 0.9, 1000);
-  private static final long DAY = 86_400_000;
+  private static final long DAY_MS = 86_400_000;
 
   private final Path root;
-  private final LogCleanerThreadResources workspace =
+  private final LogCleanerThreadResources resources =
       new LogCleanerThreadResources(LIMITS, bytes -> {}, () -> false);
   private long nowMs = PartitionLogFixture.NOW;
 
@@ -117,7 +117,7 @@ class LogCompactionTest {
     CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
     int replaced = 0;
     try (LogCompaction compaction =
-        LogCompaction.begin(test.log, test.config, range, workspace, nowMs)) {
+        LogCompaction.begin(test.log, test.config, range, resources, nowMs)) {
       while (compaction.hasNext()) {
         assertTrue(test.log.replaceSegments(compaction.cleanNext(test.log.lastRecords()), nowMs));
         replaced++;
@@ -158,7 +158,7 @@ class LogCompactionTest {
       assertEquals(before, test.readAll());
       assertEquals(600, test.log.logEndOffset());
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -173,7 +173,7 @@ class LogCompactionTest {
       test.log.setOpenSegmentCache(openFiles);
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompaction compaction =
-          LogCompaction.begin(test.log, test.config, range, workspace, nowMs)) {
+          LogCompaction.begin(test.log, test.config, range, resources, nowMs)) {
         assertEquals(3, openFiles.count());
         CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
         assertTrue(test.log.replaceSegments(cleaned, nowMs));
@@ -188,7 +188,7 @@ class LogCompactionTest {
       assertEquals(5, test.readAll().size());
       assertTrue(test.files().stream().noneMatch(name -> name.contains(SegmentFiles.CLEANED)));
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -235,7 +235,7 @@ class LogCompactionTest {
       assertFalse(
           CleanableRange.of(test.log.view(), test.config, nowMs).needsCleaning(test.config));
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -256,7 +256,7 @@ class LogCompactionTest {
       assertTrue(test.log.view().sizeInBytes() >= 3000);
       assertTrue(test.log.view().sizeInBytes() < 4000);
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -271,7 +271,7 @@ class LogCompactionTest {
       assertTrue(
           CleanableRange.of(test.log.view(), test.config, nowMs + 5001).needsCleaning(test.config));
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -283,7 +283,7 @@ class LogCompactionTest {
       test.log.roll(nowMs);
       compact(test);
       assertEquals(List.of("1:2", "2:null"), test.readAll());
-      nowMs += DAY - 1;
+      nowMs += DAY_MS - 1;
       put(test, "c", "3");
       test.log.roll(nowMs);
       compact(test);
@@ -294,7 +294,7 @@ class LogCompactionTest {
       compact(test);
       assertEquals(List.of("1:2", "3:3", "4:4"), test.readAll());
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -320,14 +320,14 @@ class LogCompactionTest {
           "transaction markers are retained until the delete horizon");
       assertEquals(
           1, abortedCount(test), "the retained abort marker keeps its transaction index entry");
-      nowMs += DAY;
+      nowMs += DAY_MS;
       put(test, "z", "1");
       test.log.roll(nowMs);
       compact(test);
       test.log.roll(nowMs);
       assertEquals(List.of("1:committed", "4:open", "6:1"), test.readAll());
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -374,7 +374,7 @@ class LogCompactionTest {
       assertTrue(again.duplicate());
       assertEquals(0, again.firstOffset());
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -423,7 +423,7 @@ class LogCompactionTest {
       put(test, "b", "1");
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompaction compaction =
-          LogCompaction.begin(test.log, test.config, range, workspace, nowMs)) {
+          LogCompaction.begin(test.log, test.config, range, resources, nowMs)) {
         CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.truncateTo(1, nowMs);
         put(test, "c", "1");
@@ -438,9 +438,9 @@ class LogCompactionTest {
       CleanableRange stale = range;
       assertThrows(
           LogCleaningAbortedException.class,
-          () -> LogCompaction.begin(test.log, test.config, stale, workspace, nowMs));
+          () -> LogCompaction.begin(test.log, test.config, stale, resources, nowMs));
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -453,7 +453,7 @@ class LogCompactionTest {
       put(test, "b", "3");
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompaction compaction =
-          LogCompaction.begin(test.log, test.config, range, workspace, nowMs)) {
+          LogCompaction.begin(test.log, test.config, range, resources, nowMs)) {
         CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.advanceLogStartOffset(2, nowMs);
         assertFalse(test.log.replaceSegments(cleaned, nowMs));
@@ -462,7 +462,7 @@ class LogCompactionTest {
       assertEquals(List.of("2:3"), test.readAll());
       assertTrue(test.files().stream().noneMatch(name -> name.contains(SegmentFiles.CLEANED)));
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -487,7 +487,7 @@ class LogCompactionTest {
                 test.log,
                 PartitionLogFixture.config("segment.bytes", "1000000"),
                 range,
-                workspace,
+                resources,
                 nowMs)) {
           CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
           assertEquals(8, renames(cleaned).size());
@@ -505,7 +505,7 @@ class LogCompactionTest {
         test.appendValues(PartitionLogFixture.NOW, "goes on");
       }
     }
-    workspace.close();
+    resources.close();
   }
 
   /** Returns the file operations of a segment swap, in order. */
@@ -537,7 +537,7 @@ class LogCompactionTest {
       assertNotNull(found);
       assertEquals(1, found.offset());
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -591,7 +591,7 @@ class LogCompactionTest {
       }
       assertEquals(expected, remaining);
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 
@@ -610,7 +610,7 @@ class LogCompactionTest {
       assertEquals(files, test.files());
       assertEquals(2, test.readAll().size());
     } finally {
-      workspace.close();
+      resources.close();
     }
   }
 }

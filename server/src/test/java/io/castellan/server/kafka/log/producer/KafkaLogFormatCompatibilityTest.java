@@ -120,10 +120,11 @@ class KafkaLogFormatCompatibilityTest {
       byte[] all = read(test, 0);
       assertEquals(HexFormat.of().formatHex(segment.toByteArray()), HexFormat.of().formatHex(all));
       for (long at = 0; at < offset; at++) {
-        long wanted = at;
-        long found = first(read(test, at)).lastOffset();
+        long fetchOffset = at;
+        long found = firstBatch(read(test, at)).lastOffset();
         assertEquals(
-            lastOffsets.stream().filter(last -> last >= wanted).findFirst().orElseThrow(), found);
+            lastOffsets.stream().filter(last -> last >= fetchOffset).findFirst().orElseThrow(),
+            found);
       }
       // Expect the first record of magic 1, because magic 0 has no timestamps.
       TimestampAndOffset byTime = test.log.view().offsetForTimestamp(1);
@@ -197,7 +198,7 @@ class KafkaLogFormatCompatibilityTest {
     return records;
   }
 
-  private static MutableRecordBatch first(byte[] bytes) {
+  private static MutableRecordBatch firstBatch(byte[] bytes) {
     return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes)).batches().iterator().next();
   }
 

@@ -26,7 +26,7 @@ class CorruptOffsetIndexTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {72, 1, 20, 1 << 20, -(1 << 20)})
-  void corruptIndexPositionDoesNotSkipRecords(int error) throws IOException {
+  void corruptIndexPositionDoesNotSkipRecords(int positionShift) throws IOException {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "index.interval.bytes", "1")) {
       for (String value : List.of("a", "b", "c", "d", "e")) {
         test.appendValues(PartitionLogFixture.NOW, value);
@@ -36,7 +36,7 @@ class CorruptOffsetIndexTest {
       ByteBuffer entries = ByteBuffer.wrap(Files.readAllBytes(index));
       assertEquals(2, entries.getInt(8), "offset of the second entry");
       assertEquals(2 * 72, entries.getInt(12), "position of the second entry");
-      Files.write(index, entries.putInt(12, 2 * 72 + error).array());
+      Files.write(index, entries.putInt(12, 2 * 72 + positionShift).array());
       test.restart();
 
       assertEquals(List.of("2:c", "3:d", "4:e"), test.read(2, FetchIsolation.LOG_END));

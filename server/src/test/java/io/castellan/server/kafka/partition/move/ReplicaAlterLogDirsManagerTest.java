@@ -40,8 +40,8 @@ class ReplicaAlterLogDirsManagerTest {
 
   @TempDir Path root;
 
-  private List<Path> dirs(Path under) {
-    return List.of(under.resolve("a"), under.resolve("b"));
+  private List<Path> dirs(Path parent) {
+    return List.of(parent.resolve("a"), parent.resolve("b"));
   }
 
   private static Path otherDirectory(Path directory) {
@@ -272,14 +272,14 @@ class ReplicaAlterLogDirsManagerTest {
 
   @Test
   void deletingTopicDeletesLeftoverFutureLog() throws Exception {
-    Path directoryCopy =
+    Path futureLogDirectory =
         root.resolve("b").resolve("one-0." + "0123456789abcdef".repeat(2) + "-future");
-    Files.createDirectories(directoryCopy);
+    Files.createDirectories(futureLogDirectory);
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), SMALL_SEGMENTS)) {
       assertEquals(
           ErrorCode.NONE,
           ReplicaManagerFixture.await(broker.replicaManager.stopReplica(PARTITION, -2, true)));
-      assertFalse(Files.exists(directoryCopy));
+      assertFalse(Files.exists(futureLogDirectory));
     }
   }
 
@@ -333,31 +333,32 @@ class ReplicaAlterLogDirsManagerTest {
       if (random.nextInt(sampleInterval) > 0) {
         continue;
       }
-      Path directoryCopy = Files.createDirectory(root.resolve("left" + crashPoint));
+      Path crashedDirectory = Files.createDirectory(root.resolve("left" + crashPoint));
       if (powerLoss) {
-        replay.afterPowerLoss(random.nextLong(), directoryCopy);
-        for (Path directory : dirs(directoryCopy)) {
+        replay.afterPowerLoss(random.nextLong(), crashedDirectory);
+        for (Path directory : dirs(crashedDirectory)) {
           Files.writeString(directory.resolve(HostCrashDetector.FILE), "another start");
         }
       } else {
-        replay.afterKill(directoryCopy);
+        replay.afterKill(crashedDirectory);
       }
-      Path fastDirectory = FaultyDisk.over(directoryCopy).root();
+      Path fastDirectory = FaultyDisk.over(crashedDirectory).root();
       try (ReplicaManagerFixture broker =
           new ReplicaManagerFixture(dirs(fastDirectory), SMALL_SEGMENTS)) {
-        String at = "seed " + seed + " crash point " + crashPoint;
-        assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 2), at);
+        String context = "seed " + seed + " crash point " + crashPoint;
+        assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 2), context);
         List<String> found = broker.values(PARTITION);
         int minRecords = powerLoss ? 40 : acknowledgedCount;
         assertTrue(
             found.size() >= minRecords && found.size() <= acknowledgedCount + 1,
-            () -> found + ", " + at);
-        assertEquals(values.subList(0, found.size()), found, at);
+            () -> found + ", " + context);
+        assertEquals(values.subList(0, found.size()), found, context);
         ReplicaManagerFixture.await(() -> broker.mover.moves().isEmpty());
-        assertEquals(found, broker.values(PARTITION), at);
+        assertEquals(found, broker.values(PARTITION), context);
         broker.assertAppends(PARTITION, "after");
-        for (Path directory : dirs(directoryCopy)) {
-          assertFalse(names(directory).stream().anyMatch(name -> name.endsWith("-future")), at);
+        for (Path directory : dirs(crashedDirectory)) {
+          assertFalse(
+              names(directory).stream().anyMatch(name -> name.endsWith("-future")), context);
         }
       }
     }

@@ -146,19 +146,19 @@ class PartitionReplicationSimulationTest {
 
     private void injectFault() {
       int roll = random.nextInt(1_000);
-      ReplicationSimulationReplica any = brokers.get(random.nextInt(3));
-      if (roll < 6 && any.alive) {
-        any.crash();
-        schedule(5 + random.nextInt(60), () -> expireSession(any));
-      } else if (roll < 14 && !any.alive) {
-        any.alive = true;
+      ReplicationSimulationReplica broker = brokers.get(random.nextInt(3));
+      if (roll < 6 && broker.alive) {
+        broker.crash();
+        schedule(5 + random.nextInt(60), () -> expireSession(broker));
+      } else if (roll < 14 && !broker.alive) {
+        broker.alive = true;
         controller.onBrokerUp(live());
         sendLeaderAndIsr();
       } else if (roll < 18) {
-        expireSession(any); // the ZooKeeper session expires although the broker is alive
-      } else if (roll < 22 && controller.state().isr().contains(any.id) && any.alive) {
+        expireSession(broker); // the ZooKeeper session expires although the broker is alive
+      } else if (roll < 22 && controller.state().isr().contains(broker.id) && broker.alive) {
         coverage.elections++;
-        controller.elect(any.id);
+        controller.elect(broker.id);
         sendLeaderAndIsr();
       } else if (roll < 40) {
         sendLeaderAndIsr();
@@ -200,20 +200,21 @@ class PartitionReplicationSimulationTest {
           submitIsrChange(broker, broker.tracker.pendingChange());
         }
         advanceHighWatermark(broker);
-      } else if (broker.alive && broker.sync != null && !broker.fetching) {
-        follow(broker, broker.sync);
+      } else if (broker.alive && broker.stateMachine != null && !broker.fetching) {
+        follow(broker, broker.stateMachine);
       }
     }
 
-    private void follow(ReplicationSimulationReplica follower, FollowerFetchStateMachine sync) {
-      FollowerFetchStateMachine.Step step = sync.next();
+    private void follow(
+        ReplicationSimulationReplica follower, FollowerFetchStateMachine stateMachine) {
+      FollowerFetchStateMachine.Step step = stateMachine.next();
       if (step instanceof FollowerFetchStateMachine.Truncate truncation) {
         coverage.truncated++;
         assertTrue(
             truncation.committedRecords() == 0,
             () -> "seed " + seed + ": the follower truncated committed records");
         follower.log.truncate(truncation.offset());
-        sync.onTruncated();
+        stateMachine.onTruncated();
         return;
       }
       ReplicationSimulationReplica leader =
@@ -223,7 +224,9 @@ class PartitionReplicationSimulationTest {
       follower.fetching = true;
       schedule(
           200,
-          () -> follower.fetching &= follower.incarnation != incarnation || follower.sync != sync);
+          () ->
+              follower.fetching &=
+                  follower.incarnation != incarnation || follower.stateMachine != stateMachine);
       send(
           leader,
           () -> {
@@ -232,9 +235,9 @@ class PartitionReplicationSimulationTest {
             }
             if (step instanceof FollowerFetchStateMachine.FetchEpochEndOffset lookup) {
               LeaderEpochEndOffset response = leader.log.endOffsetForEpoch(lookup.epoch());
-              reply(follower, incarnation, sync, () -> sync.onEpochEnd(response));
+              reply(follower, incarnation, stateMachine, () -> stateMachine.onEpochEnd(response));
             } else if (step instanceof FollowerFetchStateMachine.Fetch fetch) {
-              serve(leader, follower, incarnation, sync, fetch);
+              serve(leader, follower, incarnation, stateMachine, fetch);
             }
           });
     }
@@ -243,7 +246,7 @@ class PartitionReplicationSimulationTest {
         ReplicationSimulationReplica leader,
         ReplicationSimulationReplica follower,
         int incarnation,
-        FollowerFetchStateMachine sync,
+        FollowerFetchStateMachine stateMachine,
         FollowerFetchStateMachine.Fetch fetch) {
       if (fetch.lastEpoch() != LeaderEpochEndOffset.UNDEFINED_EPOCH) {
         LeaderEpochEndOffset end = leader.log.endOffsetForEpoch(fetch.lastEpoch());
@@ -253,15 +256,17 @@ class PartitionReplicationSimulationTest {
           reply(
               follower,
               incarnation,
-              sync,
+              stateMachine,
               () ->
-                  assertTrue(sync.onDiverging(end), "a diverging epoch must lead to a truncation"));
+                  assertTrue(
+                      stateMachine.onDiverging(end),
+                      "a diverging epoch must lead to a truncation"));
           return;
         }
       }
       long end = leader.log.logEndOffset();
       if (fetch.offset() > end) {
-        reply(follower, incarnation, sync, () -> sync.onOutOfRange(0, end));
+        reply(follower, incarnation, stateMachine, () -> stateMachine.onOutOfRange(0, end));
         return;
       }
       leader.tracker.onFetch(follower.id, fetch.offset(), 0, -1, end, nowMs);
@@ -275,7 +280,7 @@ class PartitionReplicationSimulationTest {
       reply(
           follower,
           incarnation,
-          sync,
+          stateMachine,
           () -> {
             if (follower.log.logEndOffset() == from) {
               records.forEach(follower.log::append);
@@ -287,12 +292,14 @@ class PartitionReplicationSimulationTest {
     private void reply(
         ReplicationSimulationReplica follower,
         int incarnation,
-        FollowerFetchStateMachine sync,
+        FollowerFetchStateMachine stateMachine,
         Runnable response) {
       send(
           follower,
           () -> {
-            if (follower.incarnation == incarnation && follower.sync == sync && follower.fetching) {
+            if (follower.incarnation == incarnation
+                && follower.stateMachine == stateMachine
+                && follower.fetching) {
               follower.fetching = false;
               response.run();
             }
@@ -312,8 +319,8 @@ class PartitionReplicationSimulationTest {
       transmit(
           () -> {
             boolean written = controller.alterIsr(change, live());
-            ReplicationSimulationController.State now = controller.state();
-            boolean fenced = now.leaderEpoch() != change.leaderEpoch();
+            ReplicationSimulationController.State state = controller.state();
+            boolean fenced = state.leaderEpoch() != change.leaderEpoch();
             send(
                 leader,
                 () -> {
@@ -321,7 +328,7 @@ class PartitionReplicationSimulationTest {
                     return;
                   }
                   if (written) {
-                    leader.tracker.onCommitted(now.leaderEpoch(), now.isr(), now.version());
+                    leader.tracker.onCommitted(state.leaderEpoch(), state.isr(), state.version());
                   } else if (!fenced) {
                     leader.tracker.onRejected(change, nowMs);
                   }
@@ -381,7 +388,7 @@ class PartitionReplicationSimulationTest {
         List<InMemoryReplicaLog.Entry> entries = replica.log.entries();
         for (int i = replica.log.firstUnverifiedOffset(); i < acknowledged.size(); i++) {
           boolean present = i < entries.size() && entries.get(i).value() == acknowledged.get(i);
-          int at = i;
+          int offset = i;
           assertTrue(
               present,
               () ->
@@ -390,7 +397,7 @@ class PartitionReplicationSimulationTest {
                       + ": replica "
                       + member
                       + " is in the ISR but lacks acknowledged offset "
-                      + at);
+                      + offset);
         }
         replica.log.markVerifiedUpTo(acknowledged.size());
       }

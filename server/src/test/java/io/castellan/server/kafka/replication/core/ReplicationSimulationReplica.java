@@ -10,7 +10,7 @@ final class ReplicationSimulationReplica {
   boolean alive = true;
   int leader = -1;
   int leaderEpoch = -1;
-  @Nullable FollowerFetchStateMachine sync;
+  @Nullable FollowerFetchStateMachine stateMachine;
   boolean fetching;
 
   /** Incremented on every crash, so that messages to the previous process are dropped. */
@@ -34,7 +34,7 @@ final class ReplicationSimulationReplica {
     leader = state.leader();
     fetching = false;
     if (leader == id) {
-      sync = null;
+      stateMachine = null;
       log.assignEpoch(leaderEpoch);
       tracker.becomeLeader(
           new InitialLeaderPartitionState(
@@ -43,7 +43,7 @@ final class ReplicationSimulationReplica {
           nowMs);
     } else {
       tracker.resign();
-      sync = new FollowerFetchStateMachine(truncatesOnFetch, log);
+      stateMachine = new FollowerFetchStateMachine(truncatesOnFetch, log);
     }
   }
 
@@ -52,7 +52,7 @@ final class ReplicationSimulationReplica {
     incarnation++;
     leader = -1;
     leaderEpoch = -1;
-    sync = null;
+    stateMachine = null;
     fetching = false;
     tracker.resign();
   }

@@ -62,7 +62,7 @@ class ListenerSecurityManagerTest {
     assertNotNull(both);
     assertEquals(3, both.listeners().size());
 
-    ListenerTlsMode before = security.guard("SAFE").tls();
+    ListenerTlsMode before = security.authConfig("SAFE").tls();
     stored.put(KEYS, renewed);
     ListenerSettings otherSubject = DynamicListenerConfig.of(config.settings(), stored);
     String rejection =
@@ -71,12 +71,12 @@ class ListenerSecurityManagerTest {
                 ConfigException.class, () -> security.validate(otherSubject, Set.of("SAFE")));
     assertTrue(rejection.contains("existing=[CN=before], new=[CN=after]"), rejection);
     assertNotNull(security.update(stored));
-    assertNotSame(before, security.guard("SAFE").tls());
+    assertNotSame(before, security.authConfig("SAFE").tls());
 
     stored.put("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,SAFE:SSL,OUT:SSL");
     stored.put("listener.name.out.ssl.keystore.location", renewed);
-    assertNull(security.guard("OUT").tls());
+    assertNull(security.authConfig("OUT").tls());
     assertNotNull(security.update(stored));
-    assertNotNull(security.guard("OUT").tls());
+    assertNotNull(security.authConfig("OUT").tls());
   }
 }

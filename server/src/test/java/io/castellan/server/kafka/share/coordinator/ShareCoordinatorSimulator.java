@@ -26,7 +26,7 @@ public final class ShareCoordinatorSimulator {
 
   private final Random random;
   private final Set<SharePartitionKey> keys;
-  private final SharePartitionSimulationBug mutation;
+  private final SharePartitionSimulationBug injectedBug;
 
   /** Disables fault injection. */
   public boolean faultsDisabled;
@@ -52,10 +52,10 @@ public final class ShareCoordinatorSimulator {
    * @param keys all share partitions that will be used
    */
   public ShareCoordinatorSimulator(
-      Random random, Set<SharePartitionKey> keys, SharePartitionSimulationBug mutation) {
+      Random random, Set<SharePartitionKey> keys, SharePartitionSimulationBug injectedBug) {
     this.random = random;
     this.keys = keys;
-    this.mutation = mutation;
+    this.injectedBug = injectedBug;
   }
 
   /** An action on the share coordinator. */
@@ -65,9 +65,9 @@ public final class ShareCoordinatorSimulator {
   }
 
   /** Runs an action on the coordinator and applies its effects. */
-  public void submit(ShardAction request) {
+  public void submit(ShardAction action) {
     CoordinatorEffects out = new CoordinatorEffects();
-    request.run(shard, nowMs, out);
+    action.run(shard, nowMs, out);
     applyEffects(out);
   }
 
@@ -164,9 +164,9 @@ public final class ShareCoordinatorSimulator {
     CoordinatorEffects unloadEffects = new CoordinatorEffects();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    List<CoordinatorEffects.Append> all = new ArrayList<>(appends);
+    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorEffects.Append append : all) {
+    for (CoordinatorEffects.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
@@ -188,7 +188,7 @@ public final class ShareCoordinatorSimulator {
   private ShareCoordinatorShard replayed() {
     ShareCoordinatorShard fresh = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
     for (CoordinatorRecord record : log) {
-      if (mutation != SharePartitionSimulationBug.SKIP_UPDATES_ON_LOAD || isSnapshot(record)) {
+      if (injectedBug != SharePartitionSimulationBug.SKIP_UPDATES_ON_LOAD || isSnapshot(record)) {
         replay(record, fresh);
       }
     }
@@ -196,7 +196,7 @@ public final class ShareCoordinatorSimulator {
   }
 
   private void assertReplayMatches() {
-    if (!appends.isEmpty() || !logChanged || mutation != SharePartitionSimulationBug.NONE) {
+    if (!appends.isEmpty() || !logChanged || injectedBug != SharePartitionSimulationBug.NONE) {
       return;
     }
     logChanged = false;

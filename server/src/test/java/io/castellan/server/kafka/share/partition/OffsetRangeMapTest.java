@@ -28,16 +28,16 @@ class OffsetRangeMapTest {
             first,
             last,
             before -> value == 0 ? null : before == null ? value : Math.max(before, value));
-        for (long at = first; at <= last; at++) {
+        for (long offset = first; offset <= last; offset++) {
           if (value == 0) {
-            expected.remove(at);
+            expected.remove(offset);
           } else {
-            expected.merge(at, value, Math::max);
+            expected.merge(offset, value, Math::max);
           }
         }
         if (random.nextInt(10) == 0) {
           rangeMap.removeBelow(first);
-          expected.keySet().removeIf(at -> at < first);
+          expected.keySet().removeIf(offset -> offset < first);
         }
         assertEquals(ranges(expected), List.copyOf(rangeMap.all()), "seed " + seed);
       }
@@ -46,17 +46,17 @@ class OffsetRangeMapTest {
 
   private static List<OffsetRangeMap.Range<Integer>> ranges(Map<Long, Integer> expected) {
     List<OffsetRangeMap.Range<Integer>> ranges = new ArrayList<>();
-    for (long at = 0; at < 50; at++) {
-      Integer value = expected.get(at);
+    for (long offset = 0; offset < 50; offset++) {
+      Integer value = expected.get(offset);
       OffsetRangeMap.Range<Integer> before =
           ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
       if (value != null
           && before != null
-          && before.last() == at - 1
+          && before.last() == offset - 1
           && before.value().equals(value)) {
-        ranges.set(ranges.size() - 1, new OffsetRangeMap.Range<>(before.first(), at, value));
+        ranges.set(ranges.size() - 1, new OffsetRangeMap.Range<>(before.first(), offset, value));
       } else if (value != null) {
-        ranges.add(new OffsetRangeMap.Range<>(at, at, value));
+        ranges.add(new OffsetRangeMap.Range<>(offset, offset, value));
       }
     }
     return ranges;

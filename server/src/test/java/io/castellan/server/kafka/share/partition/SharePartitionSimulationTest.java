@@ -27,42 +27,44 @@ class SharePartitionSimulationTest {
 
   /** A simulated member and its acquired records. */
   private static final class Member {
-    final SharePartitionSimulator world;
+    final SharePartitionSimulator simulator;
     final String id;
     final List<AcquiredRecords> acquired = new ArrayList<>();
 
-    Member(SharePartitionSimulator world, String id) {
-      this.world = world;
+    Member(SharePartitionSimulator simulator, String id) {
+      this.simulator = simulator;
       this.id = id;
     }
 
     void step() {
       if (acquired.isEmpty()) {
-        acquired.addAll(world.fetch(id));
-      } else if (!world.faultsDisabled && world.random.nextInt(60) == 0) {
+        acquired.addAll(simulator.fetch(id));
+      } else if (!simulator.faultsDisabled && simulator.random.nextInt(60) == 0) {
         acquired.clear();
-        world.leave(id);
+        simulator.leave(id);
       } else {
-        acknowledge(acquired.remove(world.random.nextInt(acquired.size())));
+        acknowledge(acquired.remove(simulator.random.nextInt(acquired.size())));
       }
     }
 
     private void acknowledge(AcquiredRecords records) {
       long first = records.firstOffset();
       long last = records.lastOffset();
-      if (world.random.nextBoolean() && first < last) {
-        long middle = first + world.random.nextInt((int) (last - first));
+      if (simulator.random.nextBoolean() && first < last) {
+        long middle = first + simulator.random.nextInt((int) (last - first));
         acquired.add(new AcquiredRecords(middle + 1, last, records.deliveryCount()));
         last = middle;
       }
       byte type =
-          world.faultsDisabled ? AcknowledgementBatch.ACCEPT : (byte) (1 + world.random.nextInt(4));
+          simulator.faultsDisabled
+              ? AcknowledgementBatch.ACCEPT
+              : (byte) (1 + simulator.random.nextInt(4));
       if (type == AcknowledgementBatch.RENEW) {
         acquired.add(new AcquiredRecords(first, last, records.deliveryCount()));
       }
-      if (world.random.nextInt(8) != 0) {
+      if (simulator.random.nextInt(8) != 0) {
         // one time in eight, the member never acknowledges the records
-        world.acknowledge(id, first, last, type, error -> {});
+        simulator.acknowledge(id, first, last, type, error -> {});
       }
     }
   }
@@ -75,34 +77,35 @@ class SharePartitionSimulationTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(SharePartitionSimulationBug mutation) {
+  void simulationDetectsInjectedBug(SharePartitionSimulationBug injectedBug) {
     assertThrows(
         AssertionError.class,
         () -> {
           for (long seed = 0; seed < 200; seed++) {
-            runSimulation(seed, mutation);
+            runSimulation(seed, injectedBug);
           }
         });
   }
 
-  private static void runSimulation(long seed, SharePartitionSimulationBug mutation) {
-    SharePartitionSimulator world = new SharePartitionSimulator(seed, mutation);
+  private static void runSimulation(long seed, SharePartitionSimulationBug injectedBug) {
+    SharePartitionSimulator simulator = new SharePartitionSimulator(seed, injectedBug);
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
-      members.add(new Member(world, "m" + i));
+      members.add(new Member(simulator, "m" + i));
     }
     for (int step = 0; step < STEPS; step++) {
-      members.get(world.random.nextInt(MEMBERS)).step();
-      world.step();
+      members.get(simulator.random.nextInt(MEMBERS)).step();
+      simulator.step();
     }
-    world.faultsDisabled = true;
-    for (int step = 0; step < 20 * STEPS && !world.isFullyConsumed(); step++) {
-      members.get(world.random.nextInt(MEMBERS)).step();
-      world.step();
+    simulator.faultsDisabled = true;
+    for (int step = 0; step < 20 * STEPS && !simulator.isFullyConsumed(); step++) {
+      members.get(simulator.random.nextInt(MEMBERS)).step();
+      simulator.step();
     }
-    assertTrue(world.isFullyConsumed(), () -> "the partition was never fully consumed: " + world);
     assertTrue(
-        world.deliveries.keySet().containsAll(world.log.records),
-        () -> "some records were never delivered: " + world);
+        simulator.isFullyConsumed(), () -> "the partition was never fully consumed: " + simulator);
+    assertTrue(
+        simulator.deliveries.keySet().containsAll(simulator.log.records),
+        () -> "some records were never delivered: " + simulator);
   }
 }

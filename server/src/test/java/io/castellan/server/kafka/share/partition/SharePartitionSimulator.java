@@ -21,13 +21,13 @@ final class SharePartitionSimulator {
   static final int DELIVERY_LIMIT = 3;
   private static final int LOCK_MS = 100;
   private static final int MAX_LOCKS = 40;
-  private final SharePartitionConfig settings;
+  private final SharePartitionConfig config;
 
   /** The records being written to the dead-letter topic. */
   private final List<DeadLetterOffsetRange> pendingDeadLetters = new ArrayList<>();
 
   final Random random;
-  private final SharePartitionSimulationBug mutation;
+  private final SharePartitionSimulationBug injectedBug;
   final SimulatedSharePartitionLog log;
   final ShareCoordinatorSimulator coordinator;
 
@@ -55,10 +55,10 @@ final class SharePartitionSimulator {
   private record InFlightWrite(
       SharePartitionStateUpdate write, SharePartition sender, boolean isDuplicate) {}
 
-  SharePartitionSimulator(long seed, SharePartitionSimulationBug mutation) {
-    this.mutation = mutation;
+  SharePartitionSimulator(long seed, SharePartitionSimulationBug injectedBug) {
+    this.injectedBug = injectedBug;
     this.random = new Random(seed);
-    this.settings =
+    this.config =
         new SharePartitionConfig(
             LOCK_MS,
             MAX_LOCKS,
@@ -68,7 +68,7 @@ final class SharePartitionSimulator {
             seed % 2 == 1,
             new SharePartitionConfig.AutoOffsetReset.Earliest());
     this.log = new SimulatedSharePartitionLog(random);
-    this.coordinator = new ShareCoordinatorSimulator(random, Set.of(key), mutation);
+    this.coordinator = new ShareCoordinatorSimulator(random, Set.of(key), injectedBug);
   }
 
   /** Returns the leader's share partition; null while its state is being read. */
@@ -112,7 +112,7 @@ final class SharePartitionSimulator {
     SharePartition fresh =
         new SharePartition(
             key,
-            () -> settings,
+            () -> config,
             epoch,
             needsStartOffset ? state.withStartOffset(0) : state,
             write -> inFlightWrites.add(new InFlightWrite(write, self[0], false)));
@@ -145,13 +145,14 @@ final class SharePartitionSimulator {
     } else if (roll < 5 && !faultsDisabled) {
       log.append();
     } else if (roll < 50) {
-      deliver();
+      deliverStateWrite();
     } else if (roll < 97 || faultsDisabled) {
       nowMs += random.nextInt(20);
       SharePartition current = leader;
-      long early = mutation == SharePartitionSimulationBug.EXPIRE_LOCKS_EARLY ? LOCK_MS / 4 : 0;
-      if (current != null && current.wakeAtMs() <= nowMs + early) {
-        current.onTime(nowMs + early);
+      long clockLeadMs =
+          injectedBug == SharePartitionSimulationBug.EXPIRE_LOCKS_EARLY ? LOCK_MS / 4 : 0;
+      if (current != null && current.wakeAtMs() <= nowMs + clockLeadMs) {
+        current.onTime(nowMs + clockLeadMs);
       }
     } else if (random.nextInt(3) == 0) {
       replaceLeader();
@@ -173,14 +174,14 @@ final class SharePartitionSimulator {
   }
 
   /** Delivers or loses one in-flight state write. A delivered write may arrive again much later. */
-  private void deliver() {
+  private void deliverStateWrite() {
     if (inFlightWrites.isEmpty()) {
       return;
     }
     InFlightWrite inFlight = inFlightWrites.remove(random.nextInt(inFlightWrites.size()));
     int roll = faultsDisabled ? 9 : random.nextInt(10);
     if (roll == 0 && !inFlight.isDuplicate) {
-      boolean fakesSuccess = mutation == SharePartitionSimulationBug.ACKNOWLEDGE_LOST_WRITE;
+      boolean fakesSuccess = injectedBug == SharePartitionSimulationBug.ACKNOWLEDGE_LOST_WRITE;
       deliverResult(inFlight, fakesSuccess ? ErrorCode.NONE : ErrorCode.REQUEST_TIMED_OUT);
       return;
     }
@@ -250,14 +251,14 @@ final class SharePartitionSimulator {
         memberId,
         List.of(new AcknowledgementBatch(first, last, List.of(type))),
         error -> {
-          for (long at = first; at <= last && error == ErrorCode.NONE; at++) {
+          for (long offset = first; offset <= last && error == ErrorCode.NONE; offset++) {
             if (type == AcknowledgementBatch.RENEW) {
-              holders.put(at, new Holder(memberId, nowMs + LOCK_MS));
+              holders.put(offset, new Holder(memberId, nowMs + LOCK_MS));
             } else {
-              holders.remove(at);
+              holders.remove(offset);
             }
             if (type == AcknowledgementBatch.ACCEPT || type == AcknowledgementBatch.REJECT) {
-              completed.add(at);
+              completed.add(offset);
             }
           }
           callback.accept(error);

@@ -25,7 +25,7 @@ class SharePartitionTest {
   private long nowMs = 5_000;
 
   private SharePartition newSharePartition(PersistedSharePartitionState state) {
-    SharePartitionConfig settings =
+    SharePartitionConfig config =
         new SharePartitionConfig(
             LOCK_MS,
             100,
@@ -35,7 +35,7 @@ class SharePartitionTest {
             deadLettersEnabled,
             new SharePartitionConfig.AutoOffsetReset.Earliest());
     return new SharePartition(
-        new SharePartitionKey("g", new Uuid(0, 1), 0), () -> settings, 7, state, writes::add);
+        new SharePartitionKey("g", new Uuid(0, 1), 0), () -> config, 7, state, writes::add);
   }
 
   private static SharePartition completeWrite(SharePartition partition, long nowMs) {
@@ -43,7 +43,7 @@ class SharePartitionTest {
     return partition;
   }
 
-  private List<AcquiredRecords> acquire(String member, int maxRecords, boolean exact) {
+  private List<AcquiredRecords> acquire(String member, int maxRecords, boolean strictRecordLimit) {
     // The log has three batches of ten records.
     List<ShareFetchBatchRange> log =
         List.of(
@@ -51,7 +51,7 @@ class SharePartitionTest {
             new ShareFetchBatchRange(10, 19, false),
             new ShareFetchBatchRange(20, 29, false));
     return partition.acquire(
-        new ShareFetchAcquireParams(member, maxRecords, 10, exact),
+        new ShareFetchAcquireParams(member, maxRecords, 10, strictRecordLimit),
         partition.fetchOffset(),
         log,
         nowMs);
@@ -66,8 +66,8 @@ class SharePartitionTest {
         member, List.of(new AcknowledgementBatch(first, last, all)), results::add, nowMs);
   }
 
-  private static AcquiredRecords records(long first, long last, int count) {
-    return new AcquiredRecords(first, last, (short) count);
+  private static AcquiredRecords records(long first, long last, int deliveryCount) {
+    return new AcquiredRecords(first, last, (short) deliveryCount);
   }
 
   @Test
@@ -210,12 +210,12 @@ class SharePartitionTest {
     assertEquals(0, leader.startOffset());
     assertFalse(leader.isIdle());
 
-    SharePartition next =
+    SharePartition newLeader =
         newSharePartition(new PersistedSharePartitionState(1, 0, writes.get(0).batches()));
-    assertEquals(10, next.pollDeadLetters().get(0).lastOffset() + 1);
-    next.onDeadLettersWritten(all, nowMs);
-    assertEquals(10, completeWrite(next, nowMs).startOffset());
-    assertTrue(next.isIdle());
+    assertEquals(10, newLeader.pollDeadLetters().get(0).lastOffset() + 1);
+    newLeader.onDeadLettersWritten(all, nowMs);
+    assertEquals(10, completeWrite(newLeader, nowMs).startOffset());
+    assertTrue(newLeader.isIdle());
   }
 
   @Test
@@ -235,7 +235,7 @@ class SharePartitionTest {
 
   @Test
   void newLeaderResumesFromPersistedState() {
-    SharePartition next =
+    SharePartition newLeader =
         newSharePartition(
             new PersistedSharePartitionState(
                 1,
@@ -243,9 +243,9 @@ class SharePartitionTest {
                 List.of(new SharePartitionStateBatch(5, 8, RecordState.ACKNOWLEDGED, (short) 1))));
     List<ShareFetchBatchRange> log = List.of(new ShareFetchBatchRange(0, 9, false));
 
-    assertEquals(3, next.fetchOffset());
+    assertEquals(3, newLeader.fetchOffset());
     assertEquals(
         List.of(records(3, 4, 1), records(9, 9, 1)),
-        next.acquire(new ShareFetchAcquireParams("a", 10, 10, true), 3, log, nowMs));
+        newLeader.acquire(new ShareFetchAcquireParams("a", 10, 10, true), 3, log, nowMs));
   }
 }

@@ -15,7 +15,7 @@ class DeadLetterTopicProducerTest {
   @Test
   @SuppressWarnings("NullAway") // The code fails before it uses the null arguments.
   void completesWriteWhenConfigLookupThrows() {
-    DeadLetterTopicProducer topics =
+    DeadLetterTopicProducer producer =
         new DeadLetterTopicProducer(
             group -> {
               throw new NumberFormatException("7d");
@@ -25,7 +25,7 @@ class DeadLetterTopicProducerTest {
             null,
             Runnable::run);
     AtomicInteger completions = new AtomicInteger();
-    topics.write(
+    producer.write(
         new SharePartitionKey("g", new Uuid(0, 1), 0),
         null,
         new DeadLetterOffsetRange(0, 9, (short) 5, false),

@@ -34,13 +34,13 @@ public final class LeaderPartitionsFixture implements AutoCloseable {
 
   private final Path dir;
   private final LogDirectories directories;
-  private final ReplicaManager partitions;
+  private final ReplicaManager replicaManager;
 
   /** Creates the fixture with its logs in the directory. */
   public LeaderPartitionsFixture(Path dir) {
     this.dir = dir;
     this.directories = LogDirectories.open(List.of(dir));
-    this.partitions = TestReplicaManagerFactory.open(BROKER, directories, lanes("storage"));
+    this.replicaManager = TestReplicaManagerFactory.open(BROKER, directories, lanes("storage"));
   }
 
   /** Returns a lane group with a single lane. */
@@ -50,13 +50,13 @@ public final class LeaderPartitionsFixture implements AutoCloseable {
 
   @Override
   public void close() {
-    partitions.logManager().close();
+    replicaManager.logManager().close();
     directories.close();
   }
 
   /** Returns the table of hosted partitions. */
   public HostedPartitionRegistry table() {
-    return partitions.table();
+    return replicaManager.registry();
   }
 
   /** Returns the path of a partition's first log segment. */
@@ -70,13 +70,21 @@ public final class LeaderPartitionsFixture implements AutoCloseable {
 
   /** Makes this broker the leader and only replica of a partition. */
   public HostedPartitionHandle lead(int partition, int epoch) throws Exception {
-    List<Integer> self = List.of(BROKER);
-    TopicPartition name = new TopicPartition(TOPIC, partition);
-    LeaderAndIsrState decision =
+    List<Integer> replicas = List.of(BROKER);
+    TopicPartition topicPartition = new TopicPartition(TOPIC, partition);
+    LeaderAndIsrState state =
         new LeaderAndIsrState(
-            name, TOPIC_ID, BROKER, epoch, self, self, epoch, epoch == 1, Map.of());
-    assertEquals(ErrorCode.NONE, await(partitions.becomeLeaderOrFollower(decision)));
-    return Objects.requireNonNull(partitions.table().find(name));
+            topicPartition,
+            TOPIC_ID,
+            BROKER,
+            epoch,
+            replicas,
+            replicas,
+            epoch,
+            epoch == 1,
+            Map.of());
+    assertEquals(ErrorCode.NONE, await(replicaManager.becomeLeaderOrFollower(state)));
+    return Objects.requireNonNull(replicaManager.registry().find(topicPartition));
   }
 
   /** Appends a batch of one record. */

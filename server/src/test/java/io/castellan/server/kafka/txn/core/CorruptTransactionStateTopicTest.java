@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class CorruptTransactionStateTopicTest {
   private static final int LOGS = Integer.getInteger("castellan.seeds", 50) * 20;
   private static final List<String> IDS = List.of("a", "b", "c", "d");
-  private static final TxnCoordinatorOptions SETTINGS =
+  private static final TxnCoordinatorOptions OPTIONS =
       new TxnCoordinatorOptions(1_000, 10_000_000, 1_000_000);
 
   private final List<TxnMarkers> sent = new ArrayList<>();
@@ -38,7 +38,7 @@ class CorruptTransactionStateTopicTest {
     int replayed = 0;
     for (int seed = 0; seed < LOGS; seed++) {
       TransactionCoordinatorShard shard =
-          new TransactionCoordinatorShard(SETTINGS, sent::add, () -> true);
+          new TransactionCoordinatorShard(OPTIONS, sent::add, () -> true);
       for (CoordinatorRecord record :
           CoordinatorLogCorruptor.corrupt(logs.get(seed % logs.size()), new Random(seed))) {
         byte[] value = record.value();
@@ -60,17 +60,17 @@ class CorruptTransactionStateTopicTest {
   }
 
   private static List<CoordinatorRecord> simulatedLog(long seed) {
-    TxnCoordinatorSimulator world =
+    TxnCoordinatorSimulator simulator =
         new TxnCoordinatorSimulator(seed, 3, IDS, TxnCoordinatorSimulationBug.NONE);
     List<SimulatedTxnProducer> producers = new ArrayList<>();
     for (String id : IDS) {
-      producers.add(new SimulatedTxnProducer(world, id, "p-" + id, seed % 2 == 0));
+      producers.add(new SimulatedTxnProducer(simulator, id, "p-" + id, seed % 2 == 0));
     }
     for (int step = 0; step < 400; step++) {
-      producers.get(world.random.nextInt(producers.size())).step();
-      world.step();
+      producers.get(simulator.random.nextInt(producers.size())).step();
+      simulator.step();
     }
-    return world.records();
+    return simulator.records();
   }
 
   /** Sends every kind of request and acknowledges all markers while time advances. */

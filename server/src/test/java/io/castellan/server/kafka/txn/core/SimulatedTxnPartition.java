@@ -21,13 +21,13 @@ final class SimulatedTxnPartition {
     void onMarker(long producerId, boolean committed);
   }
 
-  private static final class Producer {
+  private static final class ProducerState {
     short epoch;
     int coordinatorEpoch = -1;
     final List<String> open = new ArrayList<>();
   }
 
-  private final Map<Long, Producer> producers = new HashMap<>();
+  private final Map<Long, ProducerState> producers = new HashMap<>();
   private final List<String> committed = new ArrayList<>();
   private final @Nullable AppendListener listener;
 
@@ -37,7 +37,7 @@ final class SimulatedTxnPartition {
 
   /** Appends a transactional value; returns false if the producer is fenced. */
   boolean write(long producerId, short epoch, String value) {
-    Producer producer = producers.computeIfAbsent(producerId, id -> new Producer());
+    ProducerState producer = producers.computeIfAbsent(producerId, id -> new ProducerState());
     if (epoch < producer.epoch) {
       return false;
     }
@@ -50,7 +50,8 @@ final class SimulatedTxnPartition {
   }
 
   TxnMarkerOutcome writeMarker(TxnMarkers marker) {
-    Producer producer = producers.computeIfAbsent(marker.producerId(), id -> new Producer());
+    ProducerState producer =
+        producers.computeIfAbsent(marker.producerId(), id -> new ProducerState());
     if (marker.epoch() < producer.epoch) {
       return TxnMarkerOutcome.DONE;
     }

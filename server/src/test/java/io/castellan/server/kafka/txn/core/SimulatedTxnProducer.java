@@ -34,14 +34,14 @@ final class SimulatedTxnProducer {
     UNKNOWN
   }
 
-  private final TxnCoordinatorSimulator world;
+  private final TxnCoordinatorSimulator simulator;
   private final String id;
   private final String name;
   private final boolean usesV2;
   private Phase phase = Phase.NEW;
   private boolean waiting;
-  private int requests;
-  private TransactionalProducerIdentity self;
+  private int requestNumber;
+  private TransactionalProducerIdentity producer;
   private int count;
   private boolean committing;
 
@@ -60,12 +60,12 @@ final class SimulatedTxnProducer {
   /** The outcome of each value's transaction. */
   final Map<String, Outcome> outcomes = new HashMap<>();
 
-  SimulatedTxnProducer(TxnCoordinatorSimulator world, String id, String name, boolean usesV2) {
+  SimulatedTxnProducer(TxnCoordinatorSimulator simulator, String id, String name, boolean usesV2) {
     this.usesV2 = usesV2;
-    this.world = world;
+    this.simulator = simulator;
     this.id = id;
     this.name = name;
-    this.self = new TransactionalProducerIdentity(id, -1, (short) -1);
+    this.producer = new TransactionalProducerIdentity(id, -1, (short) -1);
   }
 
   boolean isFenced() {
@@ -79,7 +79,7 @@ final class SimulatedTxnProducer {
 
   /** Takes the next step, or occasionally times out and retries the last request. */
   void step() {
-    if (waiting && world.random.nextInt(20) > 0) {
+    if (waiting && simulator.random.nextInt(20) > 0) {
       return;
     }
     switch (phase) {
@@ -91,7 +91,12 @@ final class SimulatedTxnProducer {
                   send(
                       (s, now, out) ->
                           s.addPartitions(
-                              self, world.partitionsToAdd(chosen), false, callback, now, out)),
+                              producer,
+                              simulator.partitionsToAdd(chosen),
+                              false,
+                              callback,
+                              now,
+                              out)),
               () -> phase = Phase.WRITING);
       case WRITING -> write();
       case ENDING -> end(RecordBatch.NO_PRODUCER_ID);
@@ -108,10 +113,10 @@ final class SimulatedTxnProducer {
     InitProducerIdParams request =
         new InitProducerIdParams(id, 3_000, -1, (short) -1, spareProducerId);
     Consumer<ProducerIdAndEpochResult> callback =
-        once(
+        ignoreSuperseded(
             result -> {
               if (result.needsProducerId()) {
-                init(world.newProducerId());
+                init(simulator.newProducerId());
               } else if (result.error() == ErrorCode.NONE) {
                 adoptEpoch(result);
                 phase = Phase.READY;
@@ -121,16 +126,19 @@ final class SimulatedTxnProducer {
   }
 
   private void adoptEpoch(ProducerIdAndEpochResult result) {
-    self = new TransactionalProducerIdentity(id, result.producerId(), result.epoch());
-    world.checkUniqueEpoch(name, self);
+    producer = new TransactionalProducerIdentity(id, result.producerId(), result.epoch());
+    simulator.checkUniqueEpoch(name, producer);
   }
 
   private void begin() {
-    if (world.faultsDisabled) {
+    if (simulator.faultsDisabled) {
       return;
     }
     value = name + "-" + count++;
-    chosen = world.partitions.keySet().stream().filter(p -> world.random.nextInt(3) > 0).toList();
+    chosen =
+        simulator.partitions.keySet().stream()
+            .filter(p -> simulator.random.nextInt(3) > 0)
+            .toList();
     if (chosen.isEmpty()) {
       return;
     }
@@ -138,42 +146,42 @@ final class SimulatedTxnProducer {
     outcomes.put(value, Outcome.UNKNOWN);
     added = 0;
     phase = usesV2 ? Phase.WRITING : Phase.ADDING;
-    if (usesV2 && world.random.nextInt(10) == 0) {
+    if (usesV2 && simulator.random.nextInt(10) == 0) {
       committing = false; // abort before any partition is added
       phase = Phase.ENDING;
     }
   }
 
   private void write() {
-    List<TopicPartition> done = Objects.requireNonNull(written.get(value));
-    if (done.size() < chosen.size()) {
-      TopicPartition next = chosen.get(done.size());
-      if (usesV2 && added == done.size()) {
-        TransactionalProducerIdentity identity = self;
+    List<TopicPartition> writtenPartitions = Objects.requireNonNull(written.get(value));
+    if (writtenPartitions.size() < chosen.size()) {
+      TopicPartition next = chosen.get(writtenPartitions.size());
+      if (usesV2 && added == writtenPartitions.size()) {
+        TransactionalProducerIdentity identity = producer;
         sendUntilSuccessful(
             callback ->
                 send(
                     (s, now, out) ->
                         s.addPartitions(identity, List.of(next), true, callback, now, out)),
             () -> added++);
-      } else if (world.partition(next).write(self.producerId(), self.epoch(), value)) {
-        done.add(next);
+      } else if (simulator.partition(next).write(producer.producerId(), producer.epoch(), value)) {
+        writtenPartitions.add(next);
       } else {
         phase = Phase.FENCED;
       }
       return;
     }
-    committing = world.random.nextInt(3) > 0;
+    committing = simulator.random.nextInt(3) > 0;
     phase = Phase.ENDING;
   }
 
   private void end(long spareProducerId) {
-    EndTxnParams request = new EndTxnParams(self, committing, usesV2, spareProducerId);
+    EndTxnParams request = new EndTxnParams(producer, committing, usesV2, spareProducerId);
     Consumer<ProducerIdAndEpochResult> callback =
-        once(
+        ignoreSuperseded(
             result -> {
               if (result.needsProducerId()) {
-                end(world.newProducerId());
+                end(simulator.newProducerId());
               } else if (handleResult(result.error())) {
                 outcomes.put(value, committing ? Outcome.COMMITTED : Outcome.ABORTED);
                 adoptEpoch(result);
@@ -185,7 +193,7 @@ final class SimulatedTxnProducer {
 
   private void sendUntilSuccessful(Consumer<Consumer<ErrorCode>> request, Runnable done) {
     request.accept(
-        once(
+        ignoreSuperseded(
             error -> {
               if (handleResult(error)) {
                 done.run();
@@ -194,11 +202,11 @@ final class SimulatedTxnProducer {
   }
 
   /** Wraps a callback so that it ignores responses to superseded requests. */
-  private <T> Consumer<T> once(Consumer<T> callback) {
-    int number = ++requests;
+  private <T> Consumer<T> ignoreSuperseded(Consumer<T> callback) {
+    int number = ++requestNumber;
     waiting = true;
     return response -> {
-      if (number == requests && waiting) {
+      if (number == requestNumber && waiting) {
         waiting = false;
         callback.accept(response);
       }
@@ -208,9 +216,9 @@ final class SimulatedTxnProducer {
   /** Sends a request. With transaction V2 it may be delayed until long after its retry. */
   private void send(TxnCoordinatorSimulator.ShardAction request) {
     if (usesV2) {
-      world.submitUnreliably(request);
+      simulator.submitUnreliably(request);
     } else {
-      world.submit(request);
+      simulator.submit(request);
     }
   }
 

@@ -26,13 +26,13 @@ import org.junit.jupiter.api.Test;
 /** Tests producer epochs, transaction timeouts and transactional id expiration. */
 class TransactionCoordinatorShardTest {
   private static final TopicPartition T0 = new TopicPartition("t", 0);
-  private static final TxnCoordinatorOptions SETTINGS =
+  private static final TxnCoordinatorOptions OPTIONS =
       new TxnCoordinatorOptions(1_000, 50_000, 10_000);
-  private static final short NONE = -1;
+  private static final short NO_EPOCH = -1;
 
   private final List<TxnMarkers> sent = new ArrayList<>();
   private TransactionCoordinatorShard shard =
-      new TransactionCoordinatorShard(SETTINGS, sent::add, () -> true);
+      new TransactionCoordinatorShard(OPTIONS, sent::add, () -> true);
 
   /** The last record appended to the log. */
   private @Nullable CoordinatorRecord lastRecord;
@@ -111,7 +111,7 @@ class TransactionCoordinatorShardTest {
 
   private void failOver() {
     sent.clear();
-    shard = new TransactionCoordinatorShard(SETTINGS, sent::add, () -> true);
+    shard = new TransactionCoordinatorShard(OPTIONS, sent::add, () -> true);
     load(Objects.requireNonNull(lastRecord));
   }
 
@@ -133,10 +133,10 @@ class TransactionCoordinatorShardTest {
 
   @Test
   void producerCanBumpItsEpochUnlessFenced() {
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals("70 1", init(70, 0));
     assertEquals("70 1", init(70, 0), "a retry returns the same epoch");
-    assertEquals("70 2", init(-1, NONE), "a new producer gets the next epoch");
+    assertEquals("70 2", init(-1, NO_EPOCH), "a new producer gets the next epoch");
     assertEquals("PRODUCER_FENCED", init(70, 1));
     assertEquals("PRODUCER_FENCED", init(71, 2));
   }
@@ -144,7 +144,7 @@ class TransactionCoordinatorShardTest {
   @Test
   void rotatesProducerIdWhenEpochIsExhausted() {
     store(TransactionMetadata.empty("x", 9, (short) 32_765, 3_000, nowMs));
-    assertEquals("9 32766", init(-1, NONE));
+    assertEquals("9 32766", init(-1, NO_EPOCH));
     assertEquals("70 0", init(9, 32_766));
     assertEquals("70 0", init(9, 32_766), "a retry returns the same producer id");
     assertEquals(ErrorCode.INVALID_PRODUCER_ID_MAPPING, addPartition(9, 32_766));
@@ -157,12 +157,12 @@ class TransactionCoordinatorShardTest {
     advanceTime(5_000);
     assertEquals(Short.MAX_VALUE, sent.get(0).epoch());
     writeMarkers();
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
   }
 
   @Test
   void abortsTimedOutTransactionAndFencesProducer() {
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0));
     advanceTime(2_900);
     assertTrue(sent.isEmpty());
@@ -177,18 +177,18 @@ class TransactionCoordinatorShardTest {
 
   @Test
   void expiresUnusedTransactionalId() {
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
     advanceTime(49_000);
     assertEquals(70, Objects.requireNonNull(shard.transaction("x")).producerId());
     advanceTime(11_000);
     assertNull(shard.transaction("x"));
-    assertEquals("71 0", init(-1, NONE));
+    assertEquals("71 0", init(-1, NO_EPOCH));
   }
 
   @Test
   void logsExpiredTransactionalIds() {
     try (LoggerCapture log = new LoggerCapture(TxnExpirationManager.class)) {
-      assertEquals("70 0", init(-1, NONE));
+      assertEquals("70 0", init(-1, NO_EPOCH));
       advanceTime(60_000);
       assertEquals(
           List.of(
@@ -200,7 +200,7 @@ class TransactionCoordinatorShardTest {
 
   @Test
   void endTxnBumpsEpochAndRetriesReturnSameResult() {
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
     assertEquals("70 1", end(70, 0, true));
     assertEquals(1, sent.get(0).epoch(), "the marker carries the bumped epoch");
@@ -222,7 +222,7 @@ class TransactionCoordinatorShardTest {
 
   @Test
   void fencedProducerNeverReceivesSuccessorEpoch() {
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
     advanceTime(5_000);
     assertEquals("PRODUCER_FENCED", end(70, 0, false), "the transaction timed out");
@@ -231,8 +231,8 @@ class TransactionCoordinatorShardTest {
     failOver();
     assertEquals("PRODUCER_FENCED", end(70, 0, false));
 
-    assertEquals("70 3", init(-1, NONE));
-    assertEquals("70 4", init(-1, NONE), "a successor that uses transaction V1");
+    assertEquals("70 3", init(-1, NO_EPOCH));
+    assertEquals("70 4", init(-1, NO_EPOCH), "a successor that uses transaction V1");
     assertEquals(ErrorCode.NONE, addPartition(70, 4));
     assertEquals(
         "70 4",
@@ -275,25 +275,25 @@ class TransactionCoordinatorShardTest {
         KafkaTransactionState.COMPLETE_ABORT,
         Objects.requireNonNull(shard.transaction("x")).state());
     assertEquals("PRODUCER_FENCED", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, false));
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
   }
 
   @Test
   void unreadableRecordDoesNotDeleteTransaction() {
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0));
     CoordinatorRecord known = Objects.requireNonNull(lastRecord);
-    ByteBuffer ofLaterVersion = ByteBuffer.wrap(new byte[] {0, 9, 1, 2, 3});
+    ByteBuffer unknownVersionValue = ByteBuffer.wrap(new byte[] {0, 9, 1, 2, 3});
     assertThrows(
         RuntimeException.class,
-        () -> shard.replay(ByteBuffer.wrap(known.key()), ofLaterVersion, nowMs));
+        () -> shard.replay(ByteBuffer.wrap(known.key()), unknownVersionValue, nowMs));
     assertEquals(
         KafkaTransactionState.ONGOING, Objects.requireNonNull(shard.transaction("x")).state());
   }
 
   @Test
   void commitsTransactionWithTenThousandPartitions() {
-    assertEquals("70 0", init(-1, NONE));
+    assertEquals("70 0", init(-1, NO_EPOCH));
     Set<TopicPartition> all = new HashSet<>();
     for (int i = 0; i < 10_000; i++) {
       all.add(new TopicPartition("topic-" + i / 1000, i % 1000));
@@ -317,15 +317,15 @@ class TransactionCoordinatorShardTest {
             outcomes.put(
                 partition,
                 partition.partition() == 7 ? TxnMarkerOutcome.RETRY : TxnMarkerOutcome.DONE));
-    CoordinatorEffects some = new CoordinatorEffects();
-    shard.onMarkers(sent.remove(0), outcomes, nowMs, some);
-    applyEffects(some);
+    CoordinatorEffects firstAttempt = new CoordinatorEffects();
+    shard.onMarkers(sent.remove(0), outcomes, nowMs, firstAttempt);
+    applyEffects(firstAttempt);
     advanceTime(100);
     assertEquals(10, sent.get(0).partitions().size(), "only the failed partitions are retried");
     outcomes.replaceAll((partition, outcome) -> TxnMarkerOutcome.DONE);
-    CoordinatorEffects rest = new CoordinatorEffects();
-    shard.onMarkers(sent.remove(0), outcomes, nowMs, rest);
-    applyEffects(rest);
+    CoordinatorEffects retry = new CoordinatorEffects();
+    shard.onMarkers(sent.remove(0), outcomes, nowMs, retry);
+    applyEffects(retry);
     assertEquals(
         KafkaTransactionState.COMPLETE_COMMIT,
         Objects.requireNonNull(shard.transaction("x")).state());

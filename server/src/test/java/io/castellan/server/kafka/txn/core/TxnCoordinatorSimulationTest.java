@@ -37,64 +37,69 @@ class TxnCoordinatorSimulationTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(TxnCoordinatorSimulationBug mutation) {
+  void simulationDetectsInjectedBug(TxnCoordinatorSimulationBug injectedBug) {
     assertThrows(
         AssertionError.class,
         () -> {
           for (long seed = 0; seed < 100; seed++) {
-            runSimulation(seed, mutation);
+            runSimulation(seed, injectedBug);
           }
         });
   }
 
-  private static void runSimulation(long seed, TxnCoordinatorSimulationBug mutation) {
+  private static void runSimulation(long seed, TxnCoordinatorSimulationBug injectedBug) {
     List<String> ids = IntStream.range(0, IDS).mapToObj(number -> "id-" + number).toList();
-    TxnCoordinatorSimulator world = new TxnCoordinatorSimulator(seed, 4, ids, mutation);
+    TxnCoordinatorSimulator simulator = new TxnCoordinatorSimulator(seed, 4, ids, injectedBug);
     List<SimulatedTxnProducer> all = new ArrayList<>();
     List<SimulatedTxnProducer> live = new ArrayList<>();
     for (int step = 0; step < STEPS; step++) {
-      if (live.size() < IDS || world.random.nextInt(200) == 0) {
+      if (live.size() < IDS || simulator.random.nextInt(200) == 0) {
         // The previous producer with this id does not know yet that it is a zombie.
         int number = all.size();
         SimulatedTxnProducer next =
             new SimulatedTxnProducer(
-                world, ids.get(number % IDS), "producer-" + number, world.random.nextInt(3) > 0);
+                simulator,
+                ids.get(number % IDS),
+                "producer-" + number,
+                simulator.random.nextInt(3) > 0);
         all.add(next);
         live.add(next);
       }
-      live.get(world.random.nextInt(live.size())).step();
+      live.get(simulator.random.nextInt(live.size())).step();
       live.removeIf(SimulatedTxnProducer::isFenced);
-      world.step();
+      simulator.step();
     }
-    world.faultsDisabled = true;
-    for (int step = 0; step < 10 * STEPS && !isFinished(world, live); step++) {
+    simulator.faultsDisabled = true;
+    for (int step = 0; step < 10 * STEPS && !isFinished(simulator, live); step++) {
       live.forEach(SimulatedTxnProducer::step);
-      world.step();
+      simulator.step();
     }
-    assertTrue(isFinished(world, live), () -> "transactions did not complete: " + world + live);
-    world.partitions.forEach(
+    assertTrue(
+        isFinished(simulator, live), () -> "transactions did not complete: " + simulator + live);
+    simulator.partitions.forEach(
         (name, partition) -> assertFalse(partition.hasOpenTransaction(), name::toString));
-    world.checkOffsets();
+    simulator.checkOffsets();
     int committed = 0;
     for (SimulatedTxnProducer producer : all) {
       for (String value : producer.written.keySet()) {
-        committed += check(world, producer, value);
+        committed += checkAtomicity(simulator, producer, value);
       }
     }
     assertTrue(committed > 0, "no transaction was committed");
   }
 
   private static boolean isFinished(
-      TxnCoordinatorSimulator world, List<SimulatedTxnProducer> live) {
-    return world.isIdle() && live.stream().allMatch(SimulatedTxnProducer::isBetweenTransactions);
+      TxnCoordinatorSimulator simulator, List<SimulatedTxnProducer> live) {
+    return simulator.isIdle()
+        && live.stream().allMatch(SimulatedTxnProducer::isBetweenTransactions);
   }
 
   /** Checks that a transaction is atomic; returns 1 if it is visible to consumers, otherwise 0. */
-  private static int check(
-      TxnCoordinatorSimulator world, SimulatedTxnProducer producer, String value) {
+  private static int checkAtomicity(
+      TxnCoordinatorSimulator simulator, SimulatedTxnProducer producer, String value) {
     var written = producer.written.get(value);
     var visible =
-        world.partitions.entrySet().stream()
+        simulator.partitions.entrySet().stream()
             .flatMap(
                 e -> e.getValue().committed().stream().filter(value::equals).map(v -> e.getKey()))
             .toList();

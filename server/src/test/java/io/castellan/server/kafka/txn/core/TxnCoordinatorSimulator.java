@@ -29,11 +29,11 @@ import java.util.stream.Collectors;
 final class TxnCoordinatorSimulator {
   private static final TopicPartition OFFSETS = new TopicPartition("__consumer_offsets", 0);
   private static final String GROUP = "g";
-  private static final TxnCoordinatorOptions SETTINGS =
+  private static final TxnCoordinatorOptions OPTIONS =
       new TxnCoordinatorOptions(1_000, 10_000_000, 1_000_000);
 
   final Random random;
-  private final TxnCoordinatorSimulationBug mutation;
+  private final TxnCoordinatorSimulationBug injectedBug;
   final Map<TopicPartition, SimulatedTxnPartition> partitions = new TreeMap<>();
   long nowMs = 1_000_000;
 
@@ -51,7 +51,7 @@ final class TxnCoordinatorSimulator {
 
   private final SimulatedOffsetCoordinator offsets = new SimulatedOffsetCoordinator();
   private TransactionCoordinatorShard shard =
-      new TransactionCoordinatorShard(SETTINGS, markers::add, () -> true);
+      new TransactionCoordinatorShard(OPTIONS, markers::add, () -> true);
   private int coordinatorEpoch;
   private long nextProducerId = 100;
 
@@ -67,9 +67,9 @@ final class TxnCoordinatorSimulator {
    * @param ids the transactional ids, which start close to epoch exhaustion
    */
   TxnCoordinatorSimulator(
-      long seed, int partitionCount, List<String> ids, TxnCoordinatorSimulationBug mutation) {
+      long seed, int partitionCount, List<String> ids, TxnCoordinatorSimulationBug injectedBug) {
     this.random = new Random(seed);
-    this.mutation = mutation;
+    this.injectedBug = injectedBug;
     for (String id : ids) {
       short epoch = (short) (TransactionMetadata.MAX_PRODUCER_EPOCH - random.nextInt(10));
       TransactionMetadata old = TransactionMetadata.empty(id, newProducerId(), epoch, 3_000, nowMs);
@@ -122,7 +122,7 @@ final class TxnCoordinatorSimulator {
    * is injected.
    */
   List<TopicPartition> partitionsToAdd(List<TopicPartition> chosen) {
-    return mutation == TxnCoordinatorSimulationBug.ADD_ONLY_LAST_PARTITION
+    return injectedBug == TxnCoordinatorSimulationBug.ADD_ONLY_LAST_PARTITION
         ? chosen.subList(chosen.size() - 1, chosen.size())
         : chosen;
   }
@@ -171,7 +171,7 @@ final class TxnCoordinatorSimulator {
   private void applyEffects(CoordinatorEffects out) {
     out.responses().forEach(Runnable::run);
     for (CoordinatorEffects.Append append : out.appends()) {
-      if (mutation == TxnCoordinatorSimulationBug.RESPOND_BEFORE_COMMIT) {
+      if (injectedBug == TxnCoordinatorSimulationBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
             new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
@@ -253,9 +253,9 @@ final class TxnCoordinatorSimulator {
     CoordinatorEffects unloadEffects = new CoordinatorEffects();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    List<CoordinatorEffects.Append> lost = new ArrayList<>(appends);
+    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorEffects.Append append : lost) {
+    for (CoordinatorEffects.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
@@ -274,7 +274,7 @@ final class TxnCoordinatorSimulator {
 
   private TransactionCoordinatorShard replayed() {
     TransactionCoordinatorShard fresh =
-        new TransactionCoordinatorShard(SETTINGS, markers::add, () -> true);
+        new TransactionCoordinatorShard(OPTIONS, markers::add, () -> true);
     for (CoordinatorRecord record : log.values()) {
       byte[] value = record.value();
       fresh.replay(
@@ -308,7 +308,7 @@ final class TxnCoordinatorSimulator {
   }
 
   private TxnMarkers applyInjectedBug(TxnMarkers sent) {
-    return switch (mutation) {
+    return switch (injectedBug) {
       case NONE, RESPOND_BEFORE_COMMIT, ADD_ONLY_LAST_PARTITION -> sent;
       case IGNORE_COORDINATOR_EPOCH ->
           new TxnMarkers(
@@ -336,7 +336,7 @@ final class TxnCoordinatorSimulator {
   }
 
   private void assertReplayMatches() {
-    if (!appends.isEmpty() || mutation != TxnCoordinatorSimulationBug.NONE) {
+    if (!appends.isEmpty() || injectedBug != TxnCoordinatorSimulationBug.NONE) {
       return;
     }
     Map<String, TransactionMetadata> inMemory = byId(shard);

@@ -137,11 +137,11 @@ final class KafkaZnodeFormatsTest {
     assertFalse(
         PartitionStateZnode.decode("t", 0, recovering.encode(KafkaZnodeVersions.of("3.1")))
             .recovering());
-    PartitionStateZnode last = state.withIsr(List.of(2)).withEligible(List.of(1, 3));
+    PartitionStateZnode withElr = state.withIsr(List.of(2)).withEligible(List.of(1, 3));
     assertEquals(
         apacheJson.replace("[2,1]}", "[2],\"eligible_leader_replicas\":[1,3]}"),
-        text(last.encode(V39)));
-    assertEquals(last, PartitionStateZnode.decode("t", 0, last.encode(V39)));
+        text(withElr.encode(V39)));
+    assertEquals(withElr, PartitionStateZnode.decode("t", 0, withElr.encode(V39)));
   }
 
   @Test

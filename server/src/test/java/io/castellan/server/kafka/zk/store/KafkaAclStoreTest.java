@@ -49,19 +49,19 @@ class KafkaAclStoreTest extends BrokerMembershipTestBase {
                 CreateMode.PERSISTENT));
       }
       CompletableFuture<KeeperError> created = new CompletableFuture<>();
-      tool.multi(writes, result -> created.complete(result.error()));
+      toolClient.multi(writes, result -> created.complete(result.error()));
       assertEquals(KeeperError.OK, created.get(20, TimeUnit.SECONDS));
     }
-    BrokerLifecycle member = joinedMember("");
-    CompletableFuture<Void> loaded = member.zkStores().aclStore().loadAndWatch();
+    BrokerLifecycle broker = joinedBroker("");
+    CompletableFuture<Void> loaded = broker.zkStores().aclStore().loadAndWatch();
     Set<KafkaAclSnapshot> snapshots = Collections.newSetFromMap(new IdentityHashMap<>());
     while (!loaded.isDone()) {
-      snapshots.add(member.zkStores().aclStore().snapshot());
+      snapshots.add(broker.zkStores().aclStore().snapshot());
     }
-    snapshots.add(member.zkStores().aclStore().snapshot());
+    snapshots.add(broker.zkStores().aclStore().snapshot());
     assertEquals(2, snapshots.size(), "expected the initial empty snapshot and the complete one");
-    assertEquals(RESOURCES, member.zkStores().aclStore().snapshot().acls().size());
-    assertEquals(Decision.ALLOWED, decision(member, topic(7)));
+    assertEquals(RESOURCES, broker.zkStores().aclStore().snapshot().acls().size());
+    assertEquals(Decision.ALLOWED, decision(broker, topic(7)));
   }
 
   /**
@@ -70,32 +70,32 @@ class KafkaAclStoreTest extends BrokerMembershipTestBase {
    */
   @Test
   void publishesAclsWhenConflictingWriteHasSameContent() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    member.zkStores().aclStore().loadAndWatch().get(20, TimeUnit.SECONDS);
+    BrokerLifecycle broker = joinedBroker("");
+    broker.zkStores().aclStore().loadAndWatch().get(20, TimeUnit.SECONDS);
     CompletableFuture<ErrorCode> done = new CompletableFuture<>();
-    member
+    broker
         .zkStores()
         .aclStore()
         .update(
             topic(1),
-            list -> {
-              list.add(ENTRY);
+            entries -> {
+              entries.add(ENTRY);
               try {
                 put(
                     ResourceAclZnode.path(topic(1)),
-                    new String(ResourceAclZnode.encode(list), StandardCharsets.UTF_8));
+                    new String(ResourceAclZnode.encode(entries), StandardCharsets.UTF_8));
               } catch (Exception e) {
                 throw new AssertionError(e);
               }
-              return list;
+              return entries;
             },
             done::complete);
     assertEquals(ErrorCode.NONE, done.get(20, TimeUnit.SECONDS));
-    assertEquals(Decision.ALLOWED, decision(member, topic(1)));
+    assertEquals(Decision.ALLOWED, decision(broker, topic(1)));
   }
 
-  private static Decision decision(BrokerLifecycle member, ResourcePattern topic) {
-    return member
+  private static Decision decision(BrokerLifecycle broker, ResourcePattern topic) {
+    return broker
         .zkStores()
         .aclStore()
         .snapshot()

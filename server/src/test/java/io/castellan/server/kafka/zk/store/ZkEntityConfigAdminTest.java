@@ -14,47 +14,47 @@ class ZkEntityConfigAdminTest extends BrokerMembershipTestBase {
 
   @Test
   void rejectsWriteBasedOnStaleVersion() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(member, USER);
-    assertEquals("NONE", replace(member, USER, absent, Map.of("a", "1")));
-    assertEquals("overtaken", replace(member, USER, absent, Map.of("b", "1")));
+    BrokerLifecycle broker = joinedBroker("");
+    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(broker, USER);
+    assertEquals("NONE", replace(broker, USER, absent, Map.of("a", "1")));
+    assertEquals("overtaken", replace(broker, USER, absent, Map.of("b", "1")));
 
-    ZkEntityConfigAdmin.VersionedConfig first = readConfig(member, USER);
+    ZkEntityConfigAdmin.VersionedConfig first = readConfig(broker, USER);
     assertEquals(Map.of("a", "1"), first.config());
-    assertEquals("NONE", replace(member, USER, first, Map.of("a", "1", "b", "1")));
-    assertEquals("overtaken", replace(member, USER, first, Map.of("a", "2")));
-    assertEquals("overtaken", replace(member, USER, first, Map.of()));
-    assertEquals(Map.of("a", "1", "b", "1"), readConfig(member, USER).config());
+    assertEquals("NONE", replace(broker, USER, first, Map.of("a", "1", "b", "1")));
+    assertEquals("overtaken", replace(broker, USER, first, Map.of("a", "2")));
+    assertEquals("overtaken", replace(broker, USER, first, Map.of()));
+    assertEquals(Map.of("a", "1", "b", "1"), readConfig(broker, USER).config());
   }
 
   /** Models a write that was applied but retried after a lost response. */
   @Test
   void treatsConflictWithIdenticalContentAsSuccess() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(member, USER);
+    BrokerLifecycle broker = joinedBroker("");
+    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(broker, USER);
     put("/config/users/alice", "{\"version\":1,\"config\":{\"a\":\"1\"}}");
-    assertEquals("NONE", replace(member, USER, absent, Map.of("a", "1")));
-    awaitImage(member, current -> current.userConfigs().containsKey("alice"));
+    assertEquals("NONE", replace(broker, USER, absent, Map.of("a", "1")));
+    awaitImage(broker, image -> image.userConfigs().containsKey("alice"));
   }
 
   @Test
   void deletesEmptyEntityUnlessItHasChildren() throws Exception {
-    BrokerLifecycle member = joinedMember("");
+    BrokerLifecycle broker = joinedBroker("");
     String client = USER + "/clients/app";
-    setConfig(member, USER, Map.of("a", "1"));
-    setConfig(member, client, Map.of("b", "1"));
-    setConfig(member, USER, Map.of());
+    setConfig(broker, USER, Map.of("a", "1"));
+    setConfig(broker, client, Map.of("b", "1"));
+    setConfig(broker, USER, Map.of());
     assertEquals(KeeperError.OK, exists("/config/users/alice"));
-    setConfig(member, client, Map.of());
+    setConfig(broker, client, Map.of());
     assertEquals(KeeperError.NO_NODE, exists("/config/users/alice"));
   }
 
   @Test
   void rejectsOversizedConfigWithPolicyViolation() throws Exception {
-    BrokerLifecycle member = joinedMember("");
-    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(member, USER);
+    BrokerLifecycle broker = joinedBroker("");
+    ZkEntityConfigAdmin.VersionedConfig absent = readConfig(broker, USER);
     assertEquals(
-        "POLICY_VIOLATION", replace(member, USER, absent, Map.of("a", "x".repeat(1 << 20))));
-    setConfig(member, USER, Map.of("a", "1"));
+        "POLICY_VIOLATION", replace(broker, USER, absent, Map.of("a", "x".repeat(1 << 20))));
+    setConfig(broker, USER, Map.of("a", "1"));
   }
 }

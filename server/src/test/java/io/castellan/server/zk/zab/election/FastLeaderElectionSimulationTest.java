@@ -37,18 +37,18 @@ class FastLeaderElectionSimulationTest {
       cluster.servers.forEach(
           server ->
               server.save(cluster.simulation.between(0, 2), cluster.simulation.between(0, 3)));
-      FaultInjector nemesis = cluster.nemesis();
+      FaultInjector faultInjector = cluster.faultInjector();
       cluster.startAll();
-      nemesis.start();
+      faultInjector.start();
       cluster.simulation.runFor(FAULT_PHASE_MS);
-      nemesis.stop();
+      faultInjector.stop();
       long leader = cluster.awaitLeader();
       cluster.simulation.runFor(QUIET_MS);
       assertEquals(
           leader,
           cluster.awaitLeader(),
           "the leader must not change once faults stop, seed " + seed);
-      results += cluster.checker.resultCount;
+      results += cluster.recorder.resultCount;
     }
     assertTrue(
         results > 2 * voters * SEEDS,
@@ -148,7 +148,7 @@ class FastLeaderElectionSimulationTest {
       cluster.server(id).host.start();
     }
     cluster.simulation.runFor(100_000);
-    assertEquals(0, cluster.checker.resultCount);
+    assertEquals(0, cluster.recorder.resultCount);
   }
 
   @Test
@@ -159,7 +159,7 @@ class FastLeaderElectionSimulationTest {
       cluster.server(3).save(0, -1);
       cluster.startAll();
       cluster.simulation.runFor(20_000);
-      assertEquals(0, cluster.checker.resultCount, "one server with data is not a quorum");
+      assertEquals(0, cluster.recorder.resultCount, "one server with data is not a quorum");
       cluster.server(2).host.crash();
       cluster.server(2).save(0, 0);
       cluster.server(2).host.start();
@@ -174,25 +174,25 @@ class FastLeaderElectionSimulationTest {
         new ZkElectionCandidateState(majority(3), 0, 0, false, "");
     ZkElectionCandidateState fourVoterState =
         new ZkElectionCandidateState(majority(4), 0, 0, false, "");
-    FastLeaderElection one =
+    FastLeaderElection server1 =
         new FastLeaderElection(1, threeVoterState, FastLeaderElectionTimeouts.DEFAULT);
-    FastLeaderElection four =
+    FastLeaderElection server4 =
         new FastLeaderElection(4, fourVoterState, FastLeaderElectionTimeouts.DEFAULT);
-    one.lookForLeader(threeVoterState, 0);
-    four.lookForLeader(fourVoterState, 0);
+    server1.lookForLeader(threeVoterState, 0);
+    server4.lookForLeader(fourVoterState, 0);
     // server 4 moves to round 2, which server 1 will not adopt
-    Deque<OutboundElectionNotification> toOne = new ArrayDeque<>();
-    four.lookForLeader(fourVoterState, 0).notifications().stream()
-        .filter(b -> b.to() == 1)
-        .forEach(toOne::add);
+    Deque<OutboundElectionNotification> toServer1 = new ArrayDeque<>();
+    server4.lookForLeader(fourVoterState, 0).notifications().stream()
+        .filter(notification -> notification.to() == 1)
+        .forEach(toServer1::add);
     int exchanged = 0;
-    while (!toOne.isEmpty() && exchanged < 1000) {
+    while (!toServer1.isEmpty() && exchanged < 1000) {
       exchanged++;
       for (OutboundElectionNotification response :
-          one.onMessage(4, toOne.remove().message(), 0).notifications()) {
-        four.onMessage(1, response.message(), 0).notifications().stream()
-            .filter(b -> b.to() == 1)
-            .forEach(toOne::add);
+          server1.onMessage(4, toServer1.remove().message(), 0).notifications()) {
+        server4.onMessage(1, response.message(), 0).notifications().stream()
+            .filter(notification -> notification.to() == 1)
+            .forEach(toServer1::add);
       }
     }
     assertEquals(2, exchanged);

@@ -12,7 +12,7 @@ import java.util.List;
  * least as recent as a quorum's and contains every committed transaction.
  */
 record NoVoteForOlderLogInvariant(
-    List<SimulatedElectionPeer> servers, SimulatedElectionRecorder checker)
+    List<SimulatedElectionPeer> servers, SimulatedElectionRecorder recorder)
     implements SimulationInvariant {
   /** The ordering that safety requires, stated independently of the production code. */
   static final Comparator<Vote> BY_LOG =
@@ -22,7 +22,7 @@ record NoVoteForOlderLogInvariant(
   public void check() {
     for (SimulatedElectionPeer server : servers) {
       FastLeaderElection election = server.election();
-      ZkElectionCandidateState candidateState = checker.candidateStates.get(server.host.id());
+      ZkElectionCandidateState candidateState = recorder.candidateStates.get(server.host.id());
       if (election == null || candidateState == null || server.isObserver()) {
         continue;
       }

@@ -16,7 +16,7 @@ import java.util.List;
 final class SimulatedElectionCluster {
   final DiscreteEventSimulation simulation;
   final SimulatedNetwork<SimulatedElectionPeer.Message> links;
-  final SimulatedElectionRecorder checker = new SimulatedElectionRecorder();
+  final SimulatedElectionRecorder recorder = new SimulatedElectionRecorder();
   final List<SimulatedElectionPeer> servers = new ArrayList<>();
 
   SimulatedElectionCluster(long seed, JointQuorumVerifier quorumVerifier, int observers) {
@@ -30,10 +30,10 @@ final class SimulatedElectionCluster {
     for (int id = 1; id <= count; id++) {
       servers.add(
           new SimulatedElectionPeer(
-              simulation, id, quorumVerifier, !quorumVerifier.isVoter(id), links, checker));
+              simulation, id, quorumVerifier, !quorumVerifier.isVoter(id), links, recorder));
     }
-    simulation.addInvariant(new NoVoteForOlderLogInvariant(servers, checker));
-    simulation.addInvariant(new VoteValidityInvariant(servers, checker));
+    simulation.addInvariant(new NoVoteForOlderLogInvariant(servers, recorder));
+    simulation.addInvariant(new VoteValidityInvariant(servers, recorder));
     simulation.addInvariant(new PeerStateMatchesVoteInvariant(servers));
   }
 
@@ -41,7 +41,7 @@ final class SimulatedElectionCluster {
     return servers.get(id - 1);
   }
 
-  FaultInjector nemesis() {
+  FaultInjector faultInjector() {
     return new FaultInjector(simulation, hosts(), links);
   }
 

@@ -25,14 +25,14 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   private static final int EPOCH_SHIFT = 32;
 
   /** A low resend limit, so that lost notifications are resent before a test times out. */
-  private static final FastLeaderElectionTimeouts TIMES =
+  private static final FastLeaderElectionTimeouts TIMEOUTS =
       new FastLeaderElectionTimeouts(200, 200, 2000);
 
   private final DiscreteEventSimulation simulation;
   private final JointQuorumVerifier quorumVerifier;
   private final boolean observer;
   private final SimulatedNetwork<Message> links;
-  private final SimulatedElectionRecorder checker;
+  private final SimulatedElectionRecorder recorder;
   private final SimulatedDisk<Void> disk;
   final SimulatedHost host;
   private @Nullable FastLeaderElection election;
@@ -40,7 +40,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   private long leaderHeardAtMs;
   private long quorumSeenAtMs;
   private boolean established;
-  private int term;
+  private int roleGeneration;
 
   /** A message between simulated servers. */
   sealed interface Message permits Notification, Ping, PingResponse {}
@@ -60,12 +60,12 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
       JointQuorumVerifier quorumVerifier,
       boolean observer,
       SimulatedNetwork<Message> links,
-      SimulatedElectionRecorder checker) {
+      SimulatedElectionRecorder recorder) {
     this.simulation = simulation;
     this.quorumVerifier = quorumVerifier;
     this.observer = observer;
     this.links = links;
-    this.checker = checker;
+    this.recorder = recorder;
     this.disk = new SimulatedDisk<>(simulation);
     this.host = new SimulatedHost(simulation, id, this);
     save(0, 0);
@@ -100,7 +100,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
 
   @Override
   public void onStart() {
-    FastLeaderElection started = new FastLeaderElection(host.id(), candidateState(), TIMES);
+    FastLeaderElection started = new FastLeaderElection(host.id(), candidateState(), TIMEOUTS);
     election = started;
     lookForLeader(started);
   }
@@ -140,26 +140,30 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   }
 
   private void lookForLeader(FastLeaderElection current) {
-    term++;
+    roleGeneration++;
     established = false;
     lastPingMs.clear();
     ZkElectionCandidateState candidateState = candidateState();
-    checker.onElectionStarted(host.id(), candidateState);
+    recorder.onElectionStarted(host.id(), candidateState);
     execute(current, current.lookForLeader(candidateState, host.nowMs()));
   }
 
-  private void execute(FastLeaderElection current, FastLeaderElectionOutput step) {
-    checker.onVote(host.id(), current);
-    step.notifications()
-        .forEach(b -> links.send(host.id(), (int) b.to(), new Notification(b.message())));
-    ZabElectionResult result = step.result();
+  private void execute(FastLeaderElection current, FastLeaderElectionOutput output) {
+    recorder.onVote(host.id(), current);
+    output
+        .notifications()
+        .forEach(
+            notification ->
+                links.send(
+                    host.id(), (int) notification.to(), new Notification(notification.message())));
+    ZabElectionResult result = output.result();
     if (result != null) {
       simulation.trace("server " + host.id() + " " + result);
-      checker.onResult(host.id(), result, quorumVerifier);
+      recorder.onResult(host.id(), result, quorumVerifier);
       leaderHeardAtMs = host.nowMs();
       quorumSeenAtMs = host.nowMs();
-      int startTerm = ++term;
-      heartbeat(current, startTerm);
+      int startGeneration = ++roleGeneration;
+      heartbeat(current, startGeneration);
     } else if (current.state() == PeerState.LOOKING) {
       awaitDeadline(current);
     }
@@ -176,8 +180,8 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
         });
   }
 
-  private void heartbeat(FastLeaderElection current, int startTerm) {
-    if (startTerm != term) {
+  private void heartbeat(FastLeaderElection current, int startGeneration) {
+    if (startGeneration != roleGeneration) {
       return;
     }
     if (current.state() == PeerState.LEADING) {
@@ -196,7 +200,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
         return;
       }
     }
-    host.after(PING_INTERVAL_MS, () -> heartbeat(current, startTerm));
+    host.after(PING_INTERVAL_MS, () -> heartbeat(current, startGeneration));
   }
 
   /** Checks which followers are alive, and starts a new epoch when they first form a quorum. */

@@ -9,7 +9,8 @@ import java.util.List;
 /**
  * Invariant: every vote names a server together with an epoch and zxid that this server really had.
  */
-record VoteValidityInvariant(List<SimulatedElectionPeer> servers, SimulatedElectionRecorder checker)
+record VoteValidityInvariant(
+    List<SimulatedElectionPeer> servers, SimulatedElectionRecorder recorder)
     implements SimulationInvariant {
   @Override
   public void check() {
@@ -18,7 +19,7 @@ record VoteValidityInvariant(List<SimulatedElectionPeer> servers, SimulatedElect
       if (election != null && election.state() == PeerState.LOOKING) {
         Vote vote = election.vote();
         assertTrue(
-            vote.equals(Vote.NONE) || checker.validVotes.contains(vote),
+            vote.equals(Vote.NONE) || recorder.validVotes.contains(vote),
             () -> "server " + server.host.id() + " votes for " + vote);
       }
     }

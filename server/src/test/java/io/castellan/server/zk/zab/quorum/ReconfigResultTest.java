@@ -18,22 +18,23 @@ class ReconfigResultTest {
       Membership.parse(
           "server.1=a:1:2;9\nserver.2=b:1:2;9\nserver.3=c:1:2:observer;9\nversion=100000000");
 
-  private static ReconfigResult next(
+  private static ReconfigResult reconfigure(
       @Nullable String joining, @Nullable String leaving, @Nullable String newMembers) {
     return ReconfigResult.of(
         LAST, new Reconfig.Request(joining, leaving, newMembers, -1), 77, true, false);
   }
 
-  private static Membership membership(ReconfigResult next) {
-    assertEquals(KeeperError.OK, next.error());
-    Membership membership = next.membership();
+  private static Membership membership(ReconfigResult result) {
+    assertEquals(KeeperError.OK, result.error());
+    Membership membership = result.membership();
     assertNotNull(membership);
     return membership;
   }
 
   @Test
   void addsAndRemovesServersIncrementally() {
-    Membership next = membership(next("server.4=d:1:2;9,server.3=c:1:2:participant;9", "1", null));
+    Membership next =
+        membership(reconfigure("server.4=d:1:2;9,server.3=c:1:2:participant;9", "1", null));
 
     assertEquals(77, next.version());
     assertEquals(Set.of(2L, 3L, 4L), next.voters());
@@ -42,7 +43,7 @@ class ReconfigResultTest {
   @Test
   void acceptsMemberListSeparatedByCommasOrNewlines() {
     String newMembers = "server.1=a:1:2;9,server.5=e:1:2;9\nserver.6=f:1:2;9";
-    assertEquals(Set.of(1L, 5L, 6L), membership(next(null, null, newMembers)).voters());
+    assertEquals(Set.of(1L, 5L, 6L), membership(reconfigure(null, null, newMembers)).voters());
   }
 
   /**
@@ -54,7 +55,7 @@ class ReconfigResultTest {
   void rejectsInvalidWeights(String weight) {
     String newMembers = "server.1=a:1:2;9,server.2=b:1:2;9,group.1=1:2,weight.1=" + weight;
 
-    assertEquals(KeeperError.BAD_ARGUMENTS, next(null, null, newMembers).error());
+    assertEquals(KeeperError.BAD_ARGUMENTS, reconfigure(null, null, newMembers).error());
   }
 
   @ParameterizedTest
@@ -70,6 +71,6 @@ class ReconfigResultTest {
       })
   void rejectsInvalidReconfigWithApacheErrorCode(
       @Nullable String joining, @Nullable String leaving, KeeperError error) {
-    assertEquals(error, next(joining, leaving, null).error());
+    assertEquals(error, reconfigure(joining, leaving, null).error());
   }
 }
