@@ -28,7 +28,7 @@ final class KafkaTlsConfigReader {
       throw new ConfigException(
           "security.providers is set to "
               + providers
-              + ", but Apache Kafka plug-ins cannot be loaded and listener "
+              + ", but Apache Kafka plugins cannot be loaded and listener "
               + keys.listener()
               + " would use TLS without them. Remove the key, and register the provider in the"
               + " JVM's java.security file instead");

@@ -36,7 +36,7 @@ public enum KeyEffect {
   /** Metrics reporters and sample windows. */
   METRICS("metrics reporters and sample windows are not supported"),
   /** Plugin classes that implement Apache's interfaces. */
-  PLUGINS("Apache plug-in classes cannot be loaded"),
+  PLUGINS("Apache plugin classes cannot be loaded"),
   /** Keys for APIs that Castellan does not advertise. */
   NOT_OFFERED("the feature that it configures is not supported"),
   /** HTTP/2 in the AdminServer. */

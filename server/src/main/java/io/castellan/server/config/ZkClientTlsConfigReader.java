@@ -36,7 +36,7 @@ final class ZkClientTlsConfigReader {
     }
     if (!property("context.supplier.class").isEmpty()) {
       throw new ConfigException(
-          "-Dzookeeper.ssl.context.supplier.class is set, but Apache ZooKeeper plug-ins cannot be"
+          "-Dzookeeper.ssl.context.supplier.class is set, but Apache ZooKeeper plugins cannot be"
               + " loaded. Remove it and set zookeeper.ssl.keystore.location and"
               + " zookeeper.ssl.truststore.location");
     }

@@ -148,7 +148,11 @@ public final class RecordReader implements Closeable {
     recordBytesLeft = length;
     if (in != null && length > maxExpandedBytes) {
       throw invalid(
-          "Invalid record length: " + length + " (expected: <= " + maxExpandedBytes + ")");
+          "Decompressed record is too large: "
+              + length
+              + " (expected: <= "
+              + maxExpandedBytes
+              + ")");
     }
     if (depth == Depth.WHOLE) {
       if (in != null && length > maxRecordBytes) {

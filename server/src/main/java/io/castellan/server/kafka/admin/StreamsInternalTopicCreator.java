@@ -84,7 +84,7 @@ public final class StreamsInternalTopicCreator {
 
   private void onCompleted(String topic, ErrorCode error, String reason, int retryBackoffMs) {
     if (error == ErrorCode.NONE || error == ErrorCode.TOPIC_ALREADY_EXISTS) {
-      log.info("Created Streams internal topic={}", topic);
+      log.info("Streams internal topic is available topic={}", topic);
       attempts.remove(topic);
     } else {
       log.warn("Failed to create Streams internal topic={} reason={}", topic, reason);

@@ -248,7 +248,7 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
           "New groups cannot use the consumer (KIP-848), share or streams protocol, because the"
               + " listed brokers may be older than Kafka 3.4 and would lose committed offsets when"
               + " loading such groups from {}. Upgrade these brokers, or start them if they are"
-              + " down brokers={}",
+              + " down. brokers={}",
           ConsumerOffsetsTopic.NAME,
           blockers);
     }
@@ -265,7 +265,7 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
       log.warn(
           "Some brokers do not support share groups, so share consumers cannot read partitions that"
               + " they lead, or whose {} partition they lead. Replace these brokers or move"
-              + " leadership off them brokers={}",
+              + " leadership off them. brokers={}",
           ShareGroupStateTopic.NAME,
           loggedWithoutShareSupport);
     }

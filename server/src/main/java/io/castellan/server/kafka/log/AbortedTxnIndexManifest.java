@@ -68,7 +68,7 @@ final class AbortedTxnIndexManifest {
       }
       listed = current;
     } catch (IOException e) {
-      log.debug("Cannot write the list of transaction indexes; it is retried file={}", file, e);
+      log.debug("Failed to write the list of transaction indexes; will retry file={}", file, e);
     }
   }
 }

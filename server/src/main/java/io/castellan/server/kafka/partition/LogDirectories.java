@@ -281,7 +281,7 @@ public final class LogDirectories implements AutoCloseable {
               + meta.clusterId()
               + " (expected: "
               + clusterId
-              + ", the id in ZooKeeper: this directory is of another cluster). Check"
+              + ", the id in ZooKeeper: this directory belongs to another cluster). Check"
               + " zookeeper.connect and its chroot. If ZooKeeper has lost its data, restore its"
               + " dataDir: deleting this file lets the broker start, but does not bring the topics"
               + " back");

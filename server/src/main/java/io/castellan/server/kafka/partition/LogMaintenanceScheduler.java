@@ -257,8 +257,8 @@ public final class LogMaintenanceScheduler {
                 partition.lane().execute(() -> verify(entry, next));
               } catch (StorageException failure) {
                 LOG.warn(
-                    "Background check of the record batches that were unflushed at the last"
-                        + " shutdown failed; they will be checked when they are first read"
+                    "Background check of the record batches that were unflushed when the broker"
+                        + " crashed has failed; they will be checked when they are first read"
                         + " partition={} reason={}",
                     partition.topicPartition(),
                     failure.getMessage());

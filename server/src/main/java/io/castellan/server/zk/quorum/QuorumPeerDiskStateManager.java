@@ -106,7 +106,8 @@ public final class QuorumPeerDiskStateManager {
     } else if (action instanceof ZabAction.InstallSnapshot install) {
       afterSnapshots(() -> install(install.image()), next);
     } else {
-      throw new IllegalStateException("Unexpected step " + action + ", which is not a disk step");
+      throw new IllegalStateException(
+          "Unexpected action " + action + ", which is not a disk action");
     }
     return false;
   }

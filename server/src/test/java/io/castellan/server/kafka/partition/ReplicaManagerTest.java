@@ -218,10 +218,10 @@ class ReplicaManagerTest {
             () -> directories.verifyAndWriteMetaProperties(BROKER, "cluster-2", List.of(), 0));
     assertEquals(
         root.resolve("a/meta.properties")
-            + ": cluster.id: cluster-1 (expected: cluster-2, the id in ZooKeeper: this directory is"
-            + " of another cluster). Check zookeeper.connect and its chroot. If ZooKeeper has lost"
-            + " its data, restore its dataDir: deleting this file lets the broker start, but does"
-            + " not bring the topics back",
+            + ": cluster.id: cluster-1 (expected: cluster-2, the id in ZooKeeper: this directory"
+            + " belongs to another cluster). Check zookeeper.connect and its chroot. If ZooKeeper"
+            + " has lost its data, restore its dataDir: deleting this file lets the broker start,"
+            + " but does not bring the topics back",
         wrongCluster.getMessage());
     assertThrows(
         StorageException.class,

@@ -71,7 +71,7 @@ final class LogSliceBatchReader {
     try {
       while (bytes.hasRemaining()) {
         if (slice.channel().read(bytes, slice.position() + from + bytes.position()) < 0) {
-          throw new EOFException("unexpected end of file while reading " + length + " bytes)");
+          throw new EOFException("unexpected end of file while reading " + length + " bytes");
         }
       }
     } catch (IOException e) {

@@ -229,7 +229,7 @@ public final class SegmentBatchHeaderCursor {
     try {
       while (target.hasRemaining()) {
         if (channel.read(target, from + (length - target.remaining())) < 0) {
-          throw new EOFException("unexpected end of file while reading " + length + " bytes)");
+          throw new EOFException("unexpected end of file while reading " + length + " bytes");
         }
       }
     } catch (IOException e) {

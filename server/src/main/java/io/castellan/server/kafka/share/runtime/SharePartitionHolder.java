@@ -165,7 +165,8 @@ final class SharePartitionHolder {
     waiting.clear();
     if (state == null) {
       log.debug(
-          "Failed to read share partition state from the share coordinator key={} error={}",
+          "Failed to read share partition state from the share coordinator sharePartition={}"
+              + " error={}",
           key,
           error);
       reject(queuedTasks, error);
@@ -201,7 +202,9 @@ final class SharePartitionHolder {
       fresh.persistStartOffset(now());
     }
     log.debug(
-        "Loaded share partition state key={} startOffset={}", key, initialState.startOffset());
+        "Loaded share partition state sharePartition={} startOffset={}",
+        key,
+        initialState.startOffset());
     writeDeadLetters(fresh, handle);
     queuedTasks.forEach(queued -> run(handle, queued.task, queued.onError));
   }

@@ -46,7 +46,7 @@ final class BlockingJmxAttributeReader {
               + lane.name()
               + " is busy and did not run the JMX request within "
               + TIMEOUT_SECONDS
-              + " s)",
+              + " s",
           e);
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());

@@ -101,9 +101,15 @@ final class QuorumRoleMBeanAttributes {
       ZkDynamicMBean bean, ZkAdminCommandContext context, QuorumPeerMonitoringView peers) {
     addLearner(bean, context, peers)
         .with(ofString("LastQueuedZxid", "Last applied zxid", () -> zxid(context)))
-        .with(ofInt("ObserverMasterPacketSizeLimit", "Bytes; -1 for none", () -> NONE).offLane())
-        .with(ofInt("MaxConcurrentSnapSyncs", "Observers; -1 for none", () -> NONE).offLane())
-        .with(ofInt("MaxConcurrentDiffSyncs", "Observers; -1 for none", () -> NONE).offLane())
+        .with(
+            ofInt("ObserverMasterPacketSizeLimit", "Always -1: there is no such limit", () -> NONE)
+                .offLane())
+        .with(
+            ofInt("MaxConcurrentSnapSyncs", "Always -1: not reported by this server", () -> NONE)
+                .offLane())
+        .with(
+            ofInt("MaxConcurrentDiffSyncs", "Always -1: not reported by this server", () -> NONE)
+                .offLane())
         .with(electionTime(peers));
   }
 
