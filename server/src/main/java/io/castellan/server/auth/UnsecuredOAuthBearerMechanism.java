@@ -127,7 +127,7 @@ public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism 
         // The client has acknowledged the error response, so authentication now fails.
         throw new SaslException(failureMessage);
       }
-      String[] parts = new String(message, StandardCharsets.UTF_8).split(SEPARATOR);
+      String[] parts = new String(message, StandardCharsets.UTF_8).split(SEPARATOR, -1);
       Matcher gs2Header = GS2_HEADER.matcher(parts[0]);
       String token = token(parts);
       if (!gs2Header.matches() || token == null) {

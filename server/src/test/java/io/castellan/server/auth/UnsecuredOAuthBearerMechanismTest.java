@@ -72,6 +72,13 @@ class UnsecuredOAuthBearerMechanismTest {
     assertTrue(scoped.isComplete());
   }
 
+  @Test
+  void rejectsInitialResponseWithOnlySeparators() {
+    for (byte[] message : new byte[][] {{}, {1}, {1, 1, 1}}) {
+      assertThrows(SaslException.class, () -> newExchange("").evaluateResponse(message));
+    }
+  }
+
   private static void assertRejected(String status, SaslServerExchange exchange, byte[] message)
       throws SaslException {
     byte[] response = exchange.evaluateResponse(message);
