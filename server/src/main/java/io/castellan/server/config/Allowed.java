@@ -44,8 +44,12 @@ public sealed interface Allowed {
     @Override
     public @Nullable String objection(Object value) {
       double number = ((Number) value).doubleValue();
-      if (Double.isNaN(number)) {
+      // BigDecimal cannot represent NaN or an infinity.
+      if (Double.isNaN(number) || number == Double.NEGATIVE_INFINITY) {
         return "Value must be at least " + min;
+      }
+      if (number == Double.POSITIVE_INFINITY) {
+        return max == null ? null : "Value must be no more than " + max;
       }
       BigDecimal exact =
           value instanceof Double

@@ -118,6 +118,16 @@ class ConfigKeyDefinitionsTest {
   }
 
   @Test
+  void rejectsNonFiniteValuesOutsideRange() {
+    String key = "log.cleaner.min.cleanable.ratio";
+    String suffix = " for configuration " + key + ": Value must be ";
+    assertRejected(key, "Infinity", "Invalid value Infinity" + suffix + "no more than 1");
+    assertRejected(key, "1e999", "Invalid value 1e999" + suffix + "no more than 1");
+    assertRejected(key, "-Infinity", "Invalid value -Infinity" + suffix + "at least 0");
+    assertRejected(key, "NaN", "Invalid value NaN" + suffix + "at least 0");
+  }
+
+  @Test
   void parsesValuesLikeApacheKafka() {
     assertEquals(true, ConfigTable.broker().get("delete.topic.enable").parse(" TRUE "));
     assertEquals(7, ConfigTable.broker().get("num.partitions").parse(" 7 "));
