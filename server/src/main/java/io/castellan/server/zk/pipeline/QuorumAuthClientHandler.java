@@ -9,6 +9,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.util.ReferenceCountUtil;
+import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
 import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
@@ -70,43 +71,48 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) throws SaslException {
     ByteBuf in = (ByteBuf) message;
-    SaslClientLogin.ClientExchange current = exchange;
     if (partialPacket != null) {
       in = partialPacket.writeBytes(in);
       ReferenceCountUtil.release(message);
       partialPacket = null;
     }
+    try {
+      readAuthPacket(context, in);
+    } finally {
+      in.release();
+    }
+  }
+
+  /**
+   * Processes the peer's next packet, or buffers it if incomplete. The caller releases {@code in}.
+   */
+  private void readAuthPacket(ChannelHandlerContext context, ByteBuf in) throws SaslException {
+    SaslClientLogin.ClientExchange current = exchange;
     if (current == null) {
       throw new SaslException("Quorum peer sent data before SASL authentication started");
     }
     if (in.readableBytes() < QuorumAuthPacket.neededBytes(in)) {
       partialPacket = context.alloc().buffer().writeBytes(in);
-      in.release();
       return;
     }
     QuorumAuthPacket packet = QuorumAuthPacket.read(new JuteReader(in));
     byte[] token = packet.token();
     switch (packet.status()) {
-      case QuorumAuthPacket.IN_PROGRESS -> {
-        in.release();
-        sendAuthPacket(context, current.evaluateChallenge(token == null ? new byte[0] : token));
-      }
+      case QuorumAuthPacket.IN_PROGRESS ->
+          sendAuthPacket(context, current.evaluateChallenge(token == null ? new byte[0] : token));
       case QuorumAuthPacket.SUCCESS -> {
         if (!current.isComplete()) {
           current.evaluateChallenge(token == null ? new byte[0] : token);
         }
         if (!current.isComplete()) {
-          in.release();
           throw new SaslException(
               "Quorum peer reported success before SASL authentication was complete");
         }
         finish(context, in);
       }
-      default -> {
-        in.release();
-        throw new SaslException(
-            login + " was rejected by the quorum peer; check the JAAS credentials");
-      }
+      default ->
+          throw new SaslException(
+              login + " was rejected by the quorum peer; check the JAAS credentials");
     }
   }
 
@@ -118,10 +124,8 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
     context.flush();
     context.pipeline().remove(this);
     if (rest.isReadable()) {
-      context.fireChannelRead(rest);
+      context.fireChannelRead(rest.retain());
       context.fireChannelReadComplete();
-    } else {
-      rest.release();
     }
     if (helloPromise != null) {
       helloPromise.trySuccess();
@@ -137,9 +141,14 @@ final class QuorumAuthClientHandler extends ChannelDuplexHandler {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
+    ClosedChannelException closed = new ClosedChannelException();
+    if (helloPromise != null) {
+      helloPromise.tryFailure(closed);
+    }
     PendingWrite next;
     while ((next = pendingWrites.poll()) != null) {
       ReferenceCountUtil.release(next.message());
+      next.promise().tryFailure(closed);
     }
     if (partialPacket != null) {
       partialPacket.release();

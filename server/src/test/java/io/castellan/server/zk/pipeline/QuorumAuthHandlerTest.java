@@ -2,17 +2,24 @@ package io.castellan.server.zk.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.auth.DigestMd5SaslMechanism;
 import io.castellan.server.auth.PasswordSaslClientLogin;
+import io.castellan.zk.protocol.jute.JuteException;
+import io.castellan.zk.protocol.quorum.QuorumAuthPacket;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.nio.channels.ClosedChannelException;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import javax.security.sasl.SaslException;
 import org.junit.jupiter.api.Test;
 
 class QuorumAuthHandlerTest {
@@ -113,14 +120,51 @@ class QuorumAuthHandlerTest {
     EmbeddedChannel server = newServerChannel(true);
     EmbeddedChannel client = newClientChannel("guess");
     client.writeOutbound(bytes(FOLLOWER));
-    try {
-      exchange(client, server);
-    } catch (Exception e) {
-      assertEquals(
-          "DIGEST-MD5 refused",
-          String.valueOf(e.getMessage()).replaceAll(" as .*| of .*", " refused"));
-    }
+    SaslException e = assertThrows(SaslException.class, () -> exchange(client, server));
+    assertTrue(
+        String.valueOf(e.getMessage()).matches("DIGEST-MD5 .* was rejected by the quorum peer; .*"),
+        e::toString);
     assertFalse(server.isOpen());
     assertEquals("", readInboundHex(server));
+  }
+
+  @Test
+  void clientReleasesDataReceivedBeforeAuthenticationStarts() {
+    ByteBuf early = bytes("0102");
+    assertThrows(SaslException.class, () -> newClientChannel("secret").writeInbound(early));
+    assertEquals(0, early.refCnt());
+  }
+
+  @Test
+  void clientReleasesInvalidAuthPacket() {
+    String magic = "%016x".formatted(QuorumAuthPacket.MAGIC);
+    assertReleasedOnFailure(JuteException.class, "0000000000000000" + "00000000" + "00000000");
+    assertReleasedOnFailure(JuteException.class, magic + "00000000" + "7fffffff");
+    // SUCCESS with a token that is not a DIGEST-MD5 challenge
+    assertReleasedOnFailure(SaslException.class, magic + "00000001" + "00000001" + "3d");
+  }
+
+  private static void assertReleasedOnFailure(Class<? extends Exception> failure, String hex) {
+    EmbeddedChannel client = newClientChannel("secret");
+    client.writeAndFlush(bytes(FOLLOWER));
+    ByteBuf packet = bytes(hex);
+    assertThrows(failure, () -> client.writeInbound(packet));
+    assertEquals(0, packet.refCnt(), hex);
+    client.finishAndReleaseAll();
+  }
+
+  @Test
+  void clientFailsPendingWritesWhenConnectionClosesDuringAuthentication() {
+    for (String first : new String[] {HELLO, FOLLOWER}) {
+      EmbeddedChannel client = newClientChannel("secret");
+      ByteBuf second = bytes("0102");
+      ChannelFuture firstWrite = client.writeAndFlush(bytes(first));
+      ChannelFuture secondWrite = client.writeAndFlush(second);
+      client.finishAndReleaseAll();
+
+      assertInstanceOf(ClosedChannelException.class, firstWrite.cause());
+      assertInstanceOf(ClosedChannelException.class, secondWrite.cause());
+      assertEquals(0, second.refCnt());
+    }
   }
 }
