@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -12,11 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EnsembleAdminCommandsTest {
   @Test
   void adminCommandsReportEnsembleState(@TempDir Path directory) throws Exception {
-    try (TestEnsemble ensemble =
-        new TestEnsemble(directory, 3, 1)
-            .with("admin.enableServer", "true")
-            .with("admin.serverAddress", "127.0.0.1")
-            .with("admin.serverPort", "0")) {
+    try (TestEnsemble ensemble = ensembleWithObserver(directory)) {
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
       long follower = leader == 1 ? 2 : 1;
@@ -51,6 +50,48 @@ class EnsembleAdminCommandsTest {
           "\npeerType=0\nmembership: \nserver.1=127.0.0.1:",
           "\nversion=0");
     }
+  }
+
+  @Test
+  void observerConnectionStatResetClearsCounters(@TempDir Path directory) throws Exception {
+    int writes = 200;
+    try (TestEnsemble ensemble = ensembleWithObserver(directory)) {
+      ensemble.startAll();
+      long leader = ensemble.awaitLeader();
+      ZooKeeper client = ensemble.client(4);
+      try {
+        for (int i = 1; i < writes; i++) {
+          client.setData("/", null, -1, (code, path, context, stat) -> {}, null);
+        }
+        client.setData("/", null, -1);
+      } finally {
+        client.close();
+      }
+      String before = ensemble.adminCommand(leader, "observers");
+      assertTrue(counter(before, "requests") >= writes, before);
+
+      assertCommandContains(ensemble, leader, "observer_connection_stat_reset", "\"error\" : null");
+
+      String after = ensemble.adminCommand(leader, "observers");
+      assertEquals(0, counter(after, "requests"), after);
+      // Pings continue to be counted after the reset.
+      assertTrue(counter(after, "packets_received") < writes, after);
+      assertTrue(counter(after, "packets_sent") < writes, after);
+      assertEquals(counter(before, "established"), counter(after, "established"));
+    }
+  }
+
+  private static TestEnsemble ensembleWithObserver(Path directory) throws IOException {
+    return new TestEnsemble(directory, 3, 1)
+        .with("admin.enableServer", "true")
+        .with("admin.serverAddress", "127.0.0.1")
+        .with("admin.serverPort", "0");
+  }
+
+  private static long counter(String json, String name) {
+    Matcher field = Pattern.compile("\"" + name + "\" : (\\d+)").matcher(json);
+    assertTrue(field.find(), () -> name + " is not in " + json);
+    return Long.parseLong(field.group(1));
   }
 
   private static void assertCommandContains(

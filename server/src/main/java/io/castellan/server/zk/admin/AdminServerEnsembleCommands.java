@@ -44,7 +44,7 @@ final class AdminServerEnsembleCommands {
                             : CommandResponse.fromQuery(this::leader),
                     response)),
         get(List.of("observers", "obsr"), onLane(this::observers)),
-        get(List.of("observer_connection_stat_reset", "orst"), onLane(LinkedHashMap::new)),
+        get(List.of("observer_connection_stat_reset", "orst"), onLane(this::resetObserverStats)),
         get(List.of("voting_view"), onLane(this::votingView)),
         AdminServerCommand.alwaysAvailable(List.of("zabstate"), onLane(this::zabState)));
   }
@@ -89,6 +89,14 @@ final class AdminServerEnsembleCommands {
     fields.put("synced_observers", observers.size());
     fields.put("observers", observers);
     return fields;
+  }
+
+  private Map<String, @Nullable Object> resetObserverStats() {
+    ConnectedLearnerRegistry learners = context.ensemble().role().learners();
+    if (learners != null) {
+      learners.forEachSyncedObserver((connection, serverId) -> peers.resetLearnerStats(connection));
+    }
+    return new LinkedHashMap<>();
   }
 
   private Map<String, @Nullable Object> votingView() {

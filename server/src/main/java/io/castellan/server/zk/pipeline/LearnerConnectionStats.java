@@ -9,7 +9,8 @@ package io.castellan.server.zk.pipeline;
  * @param received the number of packets received
  * @param sent the number of packets sent
  * @param requests the number of forwarded client requests received
- * @param lastZxid the last zxid that the learner reported
+ * @param lastZxid the last zxid that the learner reported, or -1 if it has reported none since a
+ *     reset
  */
 public record LearnerConnectionStats(
     long establishedMs,

@@ -23,6 +23,9 @@ public interface QuorumPeerMonitoringView {
   /** Returns the statistics of a learner's connection, or null if it is closed. */
   @Nullable LearnerConnectionStats learnerStats(long connection);
 
+  /** Resets the packet counts, request count and last zxid of a learner's connection. */
+  void resetLearnerStats(long connection);
+
   /** Closes a learner's connection. The learner will reconnect. */
   void disconnect(long connection);
 

@@ -134,6 +134,11 @@ public final class QuorumPeer
   }
 
   @Override
+  public void resetLearnerStats(long connection) {
+    connections.resetLearnerStats(connection);
+  }
+
+  @Override
   public void disconnect(long connection) {
     connections.close(connection);
     onClosed(connection);

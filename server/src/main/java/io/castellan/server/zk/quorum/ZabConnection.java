@@ -328,6 +328,16 @@ final class ZabConnection extends ByteToMessageDecoder {
   }
 
   /**
+   * Resets the statistics to the values that Apache ZooKeeper uses. Called on the ensemble lane.
+   */
+  void resetStats() {
+    received = 0;
+    sent = 0;
+    requests = 0;
+    lastZxid = -1;
+  }
+
+  /**
    * Queues a packet for the next {@link #flush}. The caller keeps ownership of the buffer. Called
    * on the ensemble lane.
    */

@@ -152,6 +152,13 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
     return connection == null ? null : connection.stats();
   }
 
+  void resetLearnerStats(long id) {
+    ZabConnection connection = learners.get(id);
+    if (connection != null) {
+      connection.resetStats();
+    }
+  }
+
   /** Returns the address used for the last connection to a leader or an observer master. */
   @Nullable InetSocketAddress connectedAddress() {
     return connector.connectedAddress();
