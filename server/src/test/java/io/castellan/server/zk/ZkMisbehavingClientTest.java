@@ -26,6 +26,7 @@ import io.netty.channel.local.LocalChannel;
 import io.netty.channel.local.LocalIoHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -163,25 +164,32 @@ class ZkMisbehavingClientTest {
   @Test
   void disconnectsClientThatDoesNotReadWatchEvents() throws Exception {
     String path = "/" + "n".repeat(60_000);
-    try (TestZkServer server = TestZkServer.start(directory);
-        RawZkClient nonReading = connect(server);
+    int events = 1500;
+    int sessionTimeoutMs = 600_000; // session expiry must not be what closes the connection
+    Map<String, String> config = Map.of("maxSessionTimeout", Integer.toString(sessionTimeoutMs));
+    try (TestZkServer server = TestZkServer.start(directory, config);
+        RawZkClient nonReading = server.rawClient();
         RawZkClient writer = connect(server)) {
+      nonReading.connect(0, new byte[16], sessionTimeoutMs);
       nonReading.send(1, OpCode.ADD_WATCH, new AddWatch.Request(path, 0)::write);
       assertEquals(0, nonReading.receive().header().err());
       writer.send(1, OpCode.CREATE, new Create.Request(path, null, Acl.OPEN, 0)::write);
       assertEquals(0, writer.receive().header().err());
       // At 60 kB per event, about 560 events reach the 32 MiB limit; socket buffers hold some more.
-      for (int i = 0; i < 1500; i++) {
+      for (int i = 0; i < events; i++) {
         writer.send(2 + i, OpCode.SET_DATA, new SetData.Request(path, null, -1)::write);
         assertEquals(0, writer.receive().header().err());
       }
-      long read = 0;
-      try {
-        read = nonReading.receiveAll().length;
-      } catch (SocketException reset) {
-        assertTrue(read < 60_000L * 1500, "the connection was reset in the middle of a frame");
-      }
-      assertTrue(read < 60_000L * 1500, "read " + read);
+      IOException closed =
+          assertThrows(
+              IOException.class,
+              () -> {
+                for (int i = 0; i < events; i++) {
+                  nonReading.receiveFrame();
+                }
+              });
+      assertTrue(
+          closed instanceof EOFException || closed instanceof SocketException, closed::toString);
       assertStillServing(server);
     }
   }
