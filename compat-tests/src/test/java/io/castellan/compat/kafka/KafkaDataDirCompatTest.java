@@ -23,6 +23,7 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,15 +96,14 @@ class KafkaDataDirCompatTest {
 
   /** All acknowledged records must be present, and partial writes must not prevent startup. */
   @Test
+  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
   void opensDirectoriesAfterUncleanShutdown(@TempDir Path directory) {
-    if (CompatibilityMatrix.isFull()) {
-      createTopics(ZkAndBrokerProcesses::apache, directory);
-      String written = fillAndKill(ZkAndBrokerProcesses::apache, directory);
-      assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
-      String afterSecondWrite = fillAndKill(ZkAndBrokerProcesses::castellan, directory);
-      assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::apache, directory));
-      assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::castellan, directory));
-    }
+    createTopics(ZkAndBrokerProcesses::apache, directory);
+    String written = fillAndKill(ZkAndBrokerProcesses::apache, directory);
+    assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
+    String afterSecondWrite = fillAndKill(ZkAndBrokerProcesses::castellan, directory);
+    assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::apache, directory));
+    assertEquals(afterSecondWrite, list(ZkAndBrokerProcesses::castellan, directory));
   }
 
   /**
@@ -151,19 +151,18 @@ class KafkaDataDirCompatTest {
    * from 0.10.
    */
   @Test
+  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
   void loadsCommittedOffsetsStoredInMessageFormatV1(@TempDir Path directory) {
-    if (CompatibilityMatrix.isFull()) {
-      List<String> old =
-          List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");
-      BiFunction<Path, List<String>, ZkAndBrokerProcesses> apache =
-          (path, lines) -> ZkAndBrokerProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
-      createTopics(apache, directory);
-      try (ZkAndBrokerProcesses servers = apache.apply(directory, old)) {
-        run(TopicTestDataWriter.class, servers, "0");
-      }
-      String listing = list(ZkAndBrokerProcesses::castellan, directory);
-      assertTrue(listing.contains("plain-2 end 0 committed 2 'by fill'"), listing::toString);
+    List<String> old =
+        List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");
+    BiFunction<Path, List<String>, ZkAndBrokerProcesses> apache =
+        (path, lines) -> ZkAndBrokerProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
+    createTopics(apache, directory);
+    try (ZkAndBrokerProcesses servers = apache.apply(directory, old)) {
+      run(TopicTestDataWriter.class, servers, "0");
     }
+    String listing = list(ZkAndBrokerProcesses::castellan, directory);
+    assertTrue(listing.contains("plain-2 end 0 committed 2 'by fill'"), listing::toString);
   }
 
   private static void createTopics(

@@ -10,7 +10,6 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -20,6 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,19 +64,18 @@ class ShareGroupCompatTest {
   }
 
   @Test
+  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
   void expectedShareGroupTranscriptMatchesApacheKafka() throws Exception {
-    if (CompatibilityMatrix.isFull()) {
-      int port = PortAllocator.free();
-      try (ServerProcess server =
-          ApacheServerLauncher.kraft(
-              ApacheRelease.KAFKA_4_4_0,
-              Files.createDirectory(directory.resolve("apache")),
-              port,
-              PortAllocator.free(),
-              JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
-        runScenario("127.0.0.1:" + port);
-        assertTrue(server.isAlive(), server::output);
-      }
+    int port = PortAllocator.free();
+    try (ServerProcess server =
+        ApacheServerLauncher.kraft(
+            ApacheRelease.KAFKA_4_4_0,
+            Files.createDirectory(directory.resolve("apache")),
+            port,
+            PortAllocator.free(),
+            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
+      runScenario("127.0.0.1:" + port);
+      assertTrue(server.isAlive(), server::output);
     }
   }
 

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.ShareDeadLetterScenario;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,16 +72,15 @@ class ShareGroupDeadLetterParityTest {
   }
 
   @Test
+  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
   void expectedDeadLetterTranscriptMatchesApacheKafka(@TempDir Path directory) {
-    if (CompatibilityMatrix.isFull()) {
-      try (ZkAndBrokerProcesses apache =
-              ZkAndBrokerProcesses.kraft(
-                  ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-          KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
-        assertEquals(
-            EXPECTED_TRANSCRIPT,
-            abbreviate(testClient.run(ShareDeadLetterScenario.class, apache.bootstrap())));
-      }
+    try (ZkAndBrokerProcesses apache =
+            ZkAndBrokerProcesses.kraft(
+                ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+        KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+      assertEquals(
+          EXPECTED_TRANSCRIPT,
+          abbreviate(testClient.run(ShareDeadLetterScenario.class, apache.bootstrap())));
     }
   }
 
