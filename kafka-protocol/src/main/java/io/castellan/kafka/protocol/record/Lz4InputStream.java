@@ -161,9 +161,10 @@ final class Lz4InputStream extends InputStream {
       blockEnd = size;
       return;
     }
-    if (block.length < maxBlockBytes) {
-      // LZ4 expands each compressed byte to at most 255 bytes.
-      block = new byte[(int) Math.min(maxBlockBytes, size * 255L + 64)];
+    // LZ4 expands each compressed byte to at most 255 bytes.
+    int maxDecompressedBytes = (int) Math.min(maxBlockBytes, size * 255L + 64);
+    if (block.length < maxDecompressedBytes) {
+      block = new byte[maxDecompressedBytes];
     }
     try {
       blockEnd = decompressor.decompress(compressed, 0, size, block, 0, block.length);
