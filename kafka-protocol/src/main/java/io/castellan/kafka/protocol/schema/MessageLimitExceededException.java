@@ -25,9 +25,17 @@ public final class MessageLimitExceededException extends RuntimeException {
   private final int max;
 
   MessageLimitExceededException(Limit limit, int max) {
-    super(limit + " limit exceeded: the maximum is " + max, null, false, false);
+    super("Message exceeds the limit of " + max + " " + unitOf(limit), null, false, false);
     this.limit = limit;
     this.max = max;
+  }
+
+  private static String unitOf(Limit limit) {
+    return switch (limit) {
+      case ENTRIES -> "array elements and tagged fields";
+      case COPIED_BYTES -> "bytes in strings and byte fields";
+      case WRITTEN_BYTES -> "encoded bytes";
+    };
   }
 
   public Limit limit() {

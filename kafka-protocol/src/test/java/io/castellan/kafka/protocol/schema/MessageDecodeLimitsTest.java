@@ -91,6 +91,7 @@ class MessageDecodeLimitsTest {
                 OutboundFrame.response(
                     allocator, ApiKey.DESCRIBE_PRODUCERS, (short) 0, 1, codec, endless, 1000));
     assertEquals(Limit.WRITTEN_BYTES, e.limit());
+    assertEquals("Message exceeds the limit of 1000 encoded bytes", e.getMessage());
     assertEquals(0, allocator.metric().usedHeapMemory());
   }
 }

@@ -276,8 +276,8 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     roleGeneration++;
     ZabRole role = pipeline.role();
     log.warn(
-        "This ZooKeeper server is leaving the quorum, closing its client connections and returning"
-            + " to leader election mode={} epoch={} zxid={} reason={}",
+        "This ZooKeeper server is leaving the quorum and closing its client connections"
+            + " mode={} epoch={} zxid={} reason={}",
         role.mode(),
         storage.currentEpoch(),
         Zxid.hex(pipeline.tree().lastZxid()),
