@@ -62,8 +62,8 @@ final class LargeDataTreeBenchmark {
 
   /** Measures heap usage and restart time with two million znodes of 100 bytes. */
   List<BenchmarkResult> measureHeapAndRestart() {
-    Footprint apache = measureFootprint(false);
-    Footprint castellan = measureFootprint(true);
+    Footprint apache = measureFootprint(true);
+    Footprint castellan = measureFootprint(false);
     return List.of(
         BenchmarkResult.atMost(
             "ZooKeeper, heap bytes per 100-byte znode",
@@ -77,19 +77,19 @@ final class LargeDataTreeBenchmark {
             0.4));
   }
 
-  private Footprint measureFootprint(boolean castellan) {
+  private Footprint measureFootprint(boolean apache) {
     try (TempWorkspace workspace = new TempWorkspace("bench-tree")) {
-      Path directory = workspace.directory(castellan ? "castellan" : "apache");
+      Path directory = workspace.directory(apache ? "apache" : "castellan");
       int port = PortAllocator.free();
       double bytes;
-      try (ServerProcess server = start(castellan, directory, port)) {
+      try (ServerProcess server = start(apache, directory, port)) {
         long before = LiveHeapMeter.bytes(server);
         loadGenerator.fillLargeTree(address(port), "/tree", NODES);
         bytes = (double) (LiveHeapMeter.bytes(server) - before) / NODES;
       }
       // The first restart replays the transaction log and writes the snapshot that later restarts
       // load.
-      try (ServerProcess server = start(castellan, directory, port)) {
+      try (ServerProcess server = start(apache, directory, port)) {
         Await.until(
             "a snapshot of the data tree from process " + server.pid(),
             SNAPSHOT_TIMEOUT,
@@ -97,7 +97,7 @@ final class LargeDataTreeBenchmark {
       }
       double seconds = Double.MAX_VALUE;
       for (int i = 0; i < RESTARTS; i++) {
-        try (ServerProcess server = start(castellan, directory, port)) {
+        try (ServerProcess server = start(apache, directory, port)) {
           seconds = Math.min(seconds, BenchmarkTarget.seconds(server.startTime()));
         }
       }
@@ -109,16 +109,16 @@ final class LargeDataTreeBenchmark {
   BenchmarkResult measureWritesDuringSnapshots() {
     return BenchmarkResult.atMost(
         "ZooKeeper set during snapshots, p99.9 µs",
-        writesDuringSnapshots(false),
         writesDuringSnapshots(true),
+        writesDuringSnapshots(false),
         0.5);
   }
 
-  private double writesDuringSnapshots(boolean castellan) {
+  private double writesDuringSnapshots(boolean apache) {
     try (TempWorkspace workspace = new TempWorkspace("bench-snapshot")) {
-      Path directory = workspace.directory(castellan ? "castellan" : "apache");
+      Path directory = workspace.directory(apache ? "apache" : "castellan");
       int port = PortAllocator.free();
-      try (ServerProcess server = start(castellan, directory, port, SNAP_COUNT)) {
+      try (ServerProcess server = start(apache, directory, port, SNAP_COUNT)) {
         loadGenerator.fillLargeTree(address(port), "/tree", SNAPSHOT_NODES);
         loadGenerator.timeZnodes(address(port), "set", WARM_UP_WRITES, WRITE_RATE, "/warm-up");
         long before = countLargeSnapshots(directory);
@@ -136,15 +136,15 @@ final class LargeDataTreeBenchmark {
   /** Measures heap usage per watch, with a million watches on distinct paths. */
   BenchmarkResult measureHeapPerWatch() {
     return BenchmarkResult.atMost(
-        "ZooKeeper, heap bytes per watch", bytesPerWatch(false), bytesPerWatch(true), 1);
+        "ZooKeeper, heap bytes per watch", bytesPerWatch(true), bytesPerWatch(false), 1);
   }
 
-  private static double bytesPerWatch(boolean castellan) {
+  private static double bytesPerWatch(boolean apache) {
     try (TempWorkspace workspace = new TempWorkspace("bench-watch")) {
       int port = PortAllocator.free();
       // Run the client in its own JVM, because its ZooKeeper session and watches last as long as
       // that JVM.
-      try (ServerProcess server = start(castellan, workspace.directory("server"), port);
+      try (ServerProcess server = start(apache, workspace.directory("server"), port);
           ApacheCliToolRunner client = ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
         long before = LiveHeapMeter.bytes(server);
         BenchmarkLoadGenerator.run(
@@ -154,11 +154,11 @@ final class LargeDataTreeBenchmark {
     }
   }
 
-  private static ServerProcess start(boolean castellan, Path directory, int port, String... lines) {
-    return castellan
-        ? CastellanProcessLauncher.zooKeeper(directory, port, List.of(lines), HEAP)
-        : ApacheServerLauncher.zooKeeper(
-            ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(lines), HEAP);
+  private static ServerProcess start(boolean apache, Path directory, int port, String... lines) {
+    return apache
+        ? ApacheServerLauncher.zooKeeper(
+            ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(lines), HEAP)
+        : CastellanProcessLauncher.zooKeeper(directory, port, List.of(lines), HEAP);
   }
 
   private static String address(int port) {

@@ -113,7 +113,6 @@ final class CuratorLockRecipes implements CuratorRecipeRunner.RecipeSuite {
   }
 
   // The distributed lock makes the counter increment atomic.
-  @SuppressWarnings("NonAtomicOperationOnVolatileField")
   private boolean incrementUnderLock(InterProcessMutex lock) throws Exception {
     for (int i = 0; i < ROUNDS; i++) {
       lock.acquire();

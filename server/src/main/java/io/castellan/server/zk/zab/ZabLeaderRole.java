@@ -23,7 +23,7 @@ public final class ZabLeaderRole implements ZabRole {
   private final ZnodeTree tree;
   private final LeaderSessionTracker sessions;
   private final ConnectedLearnerRegistry learners;
-  private final LeaderReconfigHandler quorumConfig;
+  private final LeaderReconfigHandler reconfigHandler;
   private final ZabBroadcastPhase broadcast;
   private final LeaderActivation activation;
   private final QuorumLivenessCheck livenessCheck;
@@ -48,24 +48,23 @@ public final class ZabLeaderRole implements ZabRole {
     this.tree = tree;
     this.sessions = sessions;
     this.learners = new ConnectedLearnerRegistry(config.syncLimits());
-    this.quorumConfig = new LeaderReconfigHandler(quorumConfig, serverId, config, learners);
+    this.reconfigHandler = new LeaderReconfigHandler(quorumConfig, serverId, config, learners);
     this.broadcast =
         new ZabBroadcastPhase(
-            tree, committedLog, sessions, preparerFactory, this.quorumConfig, learners);
+            tree, committedLog, sessions, preparerFactory, reconfigHandler, learners);
     OutstandingProposals proposals = broadcast.proposals();
     LearnerSyncSender syncSender =
         new LearnerSyncSender(
             config.forceSnapshotSync(),
-            this.quorumConfig::configText,
+            reconfigHandler::configText,
             tree,
             committedLog,
             proposals,
             learners);
     this.activation =
-        new LeaderActivation(diskState, config, learners, this.quorumConfig, syncSender, broadcast);
+        new LeaderActivation(diskState, config, learners, reconfigHandler, syncSender, broadcast);
     this.livenessCheck =
-        new QuorumLivenessCheck(
-            serverId, config.timeouts(), this.quorumConfig, learners, proposals);
+        new QuorumLivenessCheck(serverId, config.timeouts(), reconfigHandler, learners, proposals);
   }
 
   /**
@@ -78,8 +77,8 @@ public final class ZabLeaderRole implements ZabRole {
     this.nowMs = nowMs;
     List<ZabAction> actions = new ArrayList<>();
     tree.deleteOrphanedEphemerals();
-    quorumConfig.setWallClock(wallClockMs);
-    quorumConfig.publishConfig(tree);
+    reconfigHandler.setWallClock(wallClockMs);
+    reconfigHandler.publishConfig(tree);
     activation.begin(nowMs, actions);
     return actions;
   }
@@ -125,7 +124,7 @@ public final class ZabLeaderRole implements ZabRole {
   public int nonVotingFollowers() {
     return (int)
         learners.at(ConnectedLearner.Stage.SYNCED).stream()
-            .filter(learner -> !learner.observer && !quorumConfig.isVoter(learner))
+            .filter(learner -> !learner.observer && !reconfigHandler.isVoter(learner))
             .count();
   }
 
@@ -141,7 +140,7 @@ public final class ZabLeaderRole implements ZabRole {
   public List<ZabAction> onMessage(
       long connection, ZabMessage message, long nowMs, long wallClockMs) {
     this.nowMs = nowMs;
-    quorumConfig.setWallClock(wallClockMs);
+    reconfigHandler.setWallClock(wallClockMs);
     List<ZabAction> actions = new ArrayList<>();
     if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
       activation.onLearnerInfo(connection, learnerInfo, nowMs, actions);
@@ -157,7 +156,7 @@ public final class ZabLeaderRole implements ZabRole {
     if (message instanceof ZabMessage.Ack ack) {
       onAck(learner, ack.zxid(), actions);
     } else if (message instanceof ZabMessage.Request request) {
-      if (activation.isEstablished() && !quorumConfig.hasResigned()) {
+      if (activation.isEstablished() && !reconfigHandler.hasResigned()) {
         broadcast.plan(connection, request.request(), wallClockMs, nowMs, actions);
       }
     } else if (message instanceof ZabMessage.PingResponse pingResponse) {
@@ -197,7 +196,7 @@ public final class ZabLeaderRole implements ZabRole {
 
   @Override
   public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
-    if (!activation.isEstablished() || quorumConfig.hasResigned()) {
+    if (!activation.isEstablished() || reconfigHandler.hasResigned()) {
       return List.of();
     }
     List<ZabAction> actions = new ArrayList<>(2);
@@ -247,14 +246,14 @@ public final class ZabLeaderRole implements ZabRole {
 
   private List<ZabAction> switchLeaderIfDrained() {
     List<ZabAction> actions = new ArrayList<>(1);
-    quorumConfig.switchLeaderIfDrained(nowMs, config.timeouts().heartbeatMs(), actions);
+    reconfigHandler.switchLeaderIfDrained(nowMs, config.timeouts().heartbeatMs(), actions);
     return actions;
   }
 
   @Override
   public List<ZabAction> onTick(long nowMs) {
     this.nowMs = nowMs;
-    if (quorumConfig.hasResigned()) {
+    if (reconfigHandler.hasResigned()) {
       return switchLeaderIfDrained();
     }
     List<ZabAction> actions = new ArrayList<>();
