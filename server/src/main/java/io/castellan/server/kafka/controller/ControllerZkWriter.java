@@ -302,6 +302,12 @@ final class ControllerZkWriter {
                 () -> deleteNode(path, done));
           } else if (result.error() == KeeperError.NO_NODE) {
             done.run();
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
+            log.error(
+                "Cannot delete a znode because listing its children failed. Check its ACL; the next"
+                    + " controller retries the deletion path={} error={}",
+                path,
+                result.error());
           }
         });
   }
