@@ -303,6 +303,7 @@ public final class BrokerLifecycle implements AutoCloseable {
             new DynamicConfigWatcher(
                 znodes,
                 lane.clock()::wallClockMs,
+                metadataCache::currentImage,
                 metadataCache::publish,
                 (topic, config) -> onTopicConfig(replicas, topic, config),
                 controller::onClusterConfigChanged,

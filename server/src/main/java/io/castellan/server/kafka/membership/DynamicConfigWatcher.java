@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.membership;
 
 import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
 import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
@@ -12,12 +13,15 @@ import io.castellan.zk.protocol.KeeperError;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +49,7 @@ final class DynamicConfigWatcher {
   private final GroupAndMetricsConfigWatcher groupAndMetricsConfigs;
   private final FinalizedFeatureWatcher features;
   private final LongSupplier wallClockMs;
+  private final Supplier<ClusterImage> image;
   private final Consumer<ClusterDelta> publish;
   private final BiConsumer<String, Map<String, String>> onTopicConfig;
   private final Runnable onBrokerConfig;
@@ -54,6 +59,7 @@ final class DynamicConfigWatcher {
   /**
    * Creates the watcher.
    *
+   * @param image supplies the cluster image, including all changes published so far
    * @param publish makes config changes visible
    * @param onTopicConfig called when a topic's config changes
    * @param onBrokerConfig runs when a broker's config or the cluster-wide default changes
@@ -61,6 +67,7 @@ final class DynamicConfigWatcher {
   DynamicConfigWatcher(
       RetryingZkClient znodes,
       LongSupplier wallClockMs,
+      Supplier<ClusterImage> image,
       Consumer<ClusterDelta> publish,
       BiConsumer<String, Map<String, String>> onTopicConfig,
       Runnable onBrokerConfig,
@@ -71,6 +78,7 @@ final class DynamicConfigWatcher {
     this.groupAndMetricsConfigs = new GroupAndMetricsConfigWatcher(znodes, publish);
     this.features = new FinalizedFeatureWatcher(znodes, publish, onUnknownFeature);
     this.wallClockMs = wallClockMs;
+    this.image = image;
     this.publish = publish;
     this.onTopicConfig = onTopicConfig;
     this.onBrokerConfig = onBrokerConfig;
@@ -188,6 +196,13 @@ final class DynamicConfigWatcher {
         });
   }
 
+  /**
+   * Loads all configs and removes the users whose znode is gone.
+   *
+   * <p>A topic or broker without a znode keeps its config. Removing their last config leaves an
+   * empty znode, so a missing one may mean that ZooKeeper lost data, and falling back to the
+   * default retention could delete records.
+   */
   private void readAll(Runnable done) {
     ClusterDelta delta = new ClusterDelta();
     readChildConfigs(
@@ -202,10 +217,8 @@ final class DynamicConfigWatcher {
                   onTopicConfig.accept(topic, config);
                 },
                 () ->
-                    readChildConfigs(
-                        EntityConfigZnode.USERS,
-                        (name, config) ->
-                            delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
+                    readUsers(
+                        delta,
                         () ->
                             quotaEntities.readAll(
                                 delta,
@@ -215,15 +228,49 @@ final class DynamicConfigWatcher {
                                 }))));
   }
 
+  private void readUsers(ClusterDelta delta, Runnable done) {
+    listConfigs(
+        EntityConfigZnode.USERS,
+        names -> {
+          removeUsersExcept(names);
+          reader.configs(
+              EntityConfigZnode.USERS,
+              names,
+              (name, config) ->
+                  delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
+              done);
+        });
+  }
+
+  /**
+   * Removes the credentials and quotas of users that have no znode. The removal is published at
+   * once, so that it cannot overwrite a user that is created while the full load is in progress.
+   */
+  private void removeUsersExcept(List<String> znodeNames) {
+    Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());
+    znodeNames.forEach(name -> deleted.remove(ConfigEntityNameSanitizer.desanitize(name)));
+    ClusterDelta delta = new ClusterDelta();
+    for (String user : deleted) {
+      log.info(
+          "Removing the quotas and SCRAM credentials of a user whose znode no longer exists user={}",
+          ConfigEntityNameSanitizer.sanitize(user));
+      delta.putUserConfig(user, Map.of());
+    }
+    publish.accept(delta);
+  }
+
   private void readChildConfigs(
       String parent, BiConsumer<String, Map<String, String>> action, Runnable done) {
+    listConfigs(parent, names -> reader.configs(parent, names, action, done));
+  }
+
+  private void listConfigs(String parent, Consumer<List<String>> done) {
     znodes.children(
         parent,
         false,
         result -> {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
-            reader.configs(
-                parent, result.isOk() ? result.get().children() : List.of(), action, done);
+            done.accept(result.isOk() ? result.get().children() : List.of());
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
             log.error(
                 "Cannot list configs in ZooKeeper, so the broker cannot register. Check the ACL of"

@@ -3,8 +3,11 @@ package io.castellan.server.kafka.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
@@ -17,6 +20,7 @@ import io.castellan.zk.protocol.data.Id;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -58,18 +62,80 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
+  void removesUserWhoseZnodeWasDeletedBetweenSessions() throws Exception {
+    BrokerLifecycle broker = joinedBroker("");
+    Map<String, String> credential = Map.of("SCRAM-SHA-256", "credential");
+    for (String user : List.of("deleted", "CN%3Dkept", "unparsable")) {
+      setConfig(broker, "users/" + user, credential);
+    }
+    awaitImage(broker, image -> image.userConfigs().size() == 3);
+
+    // These changes have no notifications, so only the reload can find them.
+    delete("/config/users/deleted");
+    put("/config/users/unparsable", "{");
+
+    assertEquals(
+        Map.of("CN=kept", credential, "unparsable", credential),
+        imageAfterSessionExpiry(broker).userConfigs());
+  }
+
+  @Test
+  void keepsRetentionConfigsWhoseZnodesWereLostBetweenSessions() throws Exception {
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
+    setConfig(broker, "topics/t", Map.of("retention.ms", "-1"));
+    setConfig(broker, "brokers/3", Map.of("log.retention.ms", "-1"));
+    awaitImage(broker, image -> image.brokerConfig("3").containsValue("-1"));
+
+    delete("/config/topics/t");
+    delete("/config/brokers/3");
+
+    ClusterImage image = imageAfterSessionExpiry(broker);
+    assertEquals(Map.of("retention.ms", "-1"), image.topicConfig("t"));
+    assertEquals(Map.of("log.retention.ms", "-1"), image.brokerConfig("3"));
+    assertEquals("t {retention.ms=-1}", stateChangeApplier.lastConfig);
+  }
+
+  @Test
+  void logsZnodeThatBlocksTopicDeletion() throws Exception {
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
+    awaitImage(broker, image -> leads(image, "t", 0));
+    createUnreadable("/brokers/topics/t/extra");
+
+    try (BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
+      put("/admin/delete_topics/t", null);
+      awaitCondition(
+          () -> !lines.containing("ERROR", "path=/brokers/topics/t/extra error=NO_AUTH").isEmpty());
+    }
+  }
+
+  @Test
   void electsControllerWhenFeatureZnodeIsUnreadable() throws Exception {
+    createUnreadable(FeatureZnode.PATH);
+
+    assertTrue(joinedBroker("").metadataCache().isController());
+  }
+
+  private void createUnreadable(String path) throws Exception {
     CompletableFuture<KeeperError> created = new CompletableFuture<>();
     List<Acl> otherHostOnly = List.of(new Acl(Acl.OPEN.get(0).perms(), new Id("ip", "192.0.2.1")));
     toolClient.create(
-        FeatureZnode.PATH,
+        path,
         bytes("{}"),
         otherHostOnly,
         CreateMode.PERSISTENT,
         result -> created.complete(result.error()));
     assertEquals(KeeperError.OK, created.get(10, TimeUnit.SECONDS));
+  }
 
-    assertTrue(joinedBroker("").metadataCache().isController());
+  /** Expires the broker's session and returns the image once it has reloaded the configs. */
+  private ClusterImage imageAfterSessionExpiry(BrokerLifecycle broker) throws Exception {
+    long epoch = broker.controllerClient().brokerEpoch();
+    zookeeper.expireAllExcept(toolClient.sessionId());
+    awaitCondition(() -> broker.controllerClient().brokerEpoch() > epoch);
+    return awaitImage(broker, image -> true);
   }
 
   /**
