@@ -120,9 +120,10 @@ final class OffsetFetchQuery {
   List<OffsetFetch.Response.Topic> topics(GroupCoordinatorShard shard, String groupId) {
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
     for (RequestedTopic topic : requestedTopics(shard, groupId)) {
+      ErrorCode error = error(topic);
       List<OffsetFetch.Response.Partition> partitions = new ArrayList<>();
       for (int partition : topic.partitions) {
-        boolean unstable = isUnstable(shard, groupId, topic, partition);
+        boolean unstable = error == ErrorCode.NONE && isUnstable(shard, groupId, topic, partition);
         CommittedOffset committed = unstable ? null : committed(shard, groupId, topic, partition);
         partitions.add(
             new OffsetFetch.Response.Partition(
@@ -130,7 +131,7 @@ final class OffsetFetchQuery {
                 offset(committed),
                 epoch(committed),
                 metadata(committed),
-                (unstable ? ErrorCode.UNSTABLE_OFFSET_COMMIT : error(topic)).code()));
+                (unstable ? ErrorCode.UNSTABLE_OFFSET_COMMIT : error).code()));
       }
       topics.add(new OffsetFetch.Response.Topic(topic.topic.nameOrEmpty(), partitions));
     }
@@ -164,7 +165,7 @@ final class OffsetFetchQuery {
       ErrorCode error = topic.topic.name() == null ? ErrorCode.UNKNOWN_TOPIC_ID : error(topic);
       List<OffsetFetch.Response.Partitions> partitions = new ArrayList<>();
       for (int partition : topic.partitions) {
-        boolean unstable = isUnstable(shard, groupId, topic, partition);
+        boolean unstable = error == ErrorCode.NONE && isUnstable(shard, groupId, topic, partition);
         CommittedOffset committed = unstable ? null : committed(shard, groupId, topic, partition);
         partitions.add(
             new OffsetFetch.Response.Partitions(

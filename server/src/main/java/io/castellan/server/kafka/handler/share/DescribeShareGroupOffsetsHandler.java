@@ -41,7 +41,9 @@ public final class DescribeShareGroupOffsetsHandler
   private final ShareStatePersister store;
   private final PartitionHighWatermarkLookup endOffsets;
 
-  private record RequestedPartition(String topic, Uuid topicId, int partition) {}
+  /** A partition to describe. The topic ID is zero if the topic is unknown or unauthorized. */
+  private record RequestedPartition(
+      String topic, Uuid topicId, int partition, boolean authorized) {}
 
   /**
    * Creates the handler.
@@ -115,20 +117,21 @@ public final class DescribeShareGroupOffsetsHandler
             if (name != null && context.canDescribe(ResourceType.TOPIC, name)) {
               partitions.forEach(
                   partitionIndex ->
-                      requested.add(new RequestedPartition(name, topicId, partitionIndex)));
+                      requested.add(new RequestedPartition(name, topicId, partitionIndex, true)));
             }
           });
       return requested;
     }
     for (DescribeShareGroupOffsets.Request.Topic topic : topics) {
       TopicImage existing = image.topic(topic.topicName());
-      boolean visible = context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.topicName());
-      Uuid id = existing == null || !visible ? Uuid.ZERO : existing.id();
+      boolean authorized = context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.topicName());
+      Uuid id = existing == null || !authorized ? Uuid.ZERO : existing.id();
       topic
           .partitions()
           .forEach(
               partitionIndex ->
-                  requested.add(new RequestedPartition(topic.topicName(), id, partitionIndex)));
+                  requested.add(
+                      new RequestedPartition(topic.topicName(), id, partitionIndex, authorized)));
     }
     return requested;
   }
@@ -145,10 +148,11 @@ public final class DescribeShareGroupOffsetsHandler
       int resultIndex = i;
       RequestedPartition entry = requested.get(i);
       if (entry.topicId.isZero()) {
-        outcomes.set(
-            resultIndex,
-            encode(
-                entry, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, SharePartitionStateSummary.NONE, -1));
+        ErrorCode error =
+            entry.authorized
+                ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+                : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+        outcomes.set(resultIndex, encode(entry, error, SharePartitionStateSummary.NONE, -1));
         continue;
       }
       store.summary(
@@ -177,7 +181,12 @@ public final class DescribeShareGroupOffsetsHandler
             ? -1
             : Math.max(0, end - summary.startOffset() - summary.deliveryCompleteCount());
     return new DescribeShareGroupOffsets.Response.Partition(
-        entry.partition, summary.startOffset(), summary.leaderEpoch(), lag, error.code(), null);
+        entry.partition,
+        summary.startOffset(),
+        summary.leaderEpoch(),
+        lag,
+        error.code(),
+        entry.authorized ? null : "Topic authorization failed.");
   }
 
   private static DescribeShareGroupOffsets.Response.Group encode(
