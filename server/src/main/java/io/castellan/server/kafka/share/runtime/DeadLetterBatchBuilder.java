@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.share.runtime;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
@@ -10,6 +11,7 @@ import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
@@ -70,12 +72,20 @@ final class DeadLetterBatchBuilder {
    *
    * @param first the first offset to read
    * @return the offset after the last record examined
+   * @throws IOException if the log is closed, was truncated or cannot be read
    */
   long read(LogView view, long first) throws IOException, InvalidRecordException {
-    LogSegmentSlice slice =
-        view.read(first, MAX_READ_BYTES, FetchIsolation.HIGH_WATERMARK, true).slice();
+    if (first < view.logStartOffset()) {
+      // These records have been deleted, but the rest of the range may still exist.
+      return Math.min(view.logStartOffset(), records.lastOffset() + 1);
+    }
+    LogReadResult result = view.read(first, MAX_READ_BYTES, FetchIsolation.HIGH_WATERMARK, true);
+    if (result.error() != ErrorCode.NONE) {
+      throw new IOException("Cannot read the log at offset " + first + ": " + result.error());
+    }
+    LogSegmentSlice slice = result.slice();
     if (slice == null) {
-      return records.lastOffset() + 1; // the source records have been deleted
+      return records.lastOffset() + 1; // the remaining records were removed by compaction
     }
     ByteBuf buffer = Unpooled.buffer(slice.sizeInBytes());
     try {

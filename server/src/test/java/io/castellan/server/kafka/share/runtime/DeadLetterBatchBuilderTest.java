@@ -1,15 +1,21 @@
 package io.castellan.server.kafka.share.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,5 +45,39 @@ class DeadLetterBatchBuilderTest {
         assertTrue(out.readableBytes() > 2 * VALUE_BYTES, "the record values are copied");
       }
     }
+  }
+
+  @Test
+  void skipsOnlyRecordsBelowLogStartOffset(@TempDir Path directory) throws Exception {
+    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory)) {
+      HostedPartitionHandle partition = partitions.lead(0, 1);
+      for (int i = 0; i < 3; i++) {
+        LeaderPartitionsFixture.append(partition);
+      }
+      CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
+      partition.deleteRecords(2, 10_000, (error, logStartOffset) -> deleted.complete(error));
+      assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
+
+      assertEquals(2, builderUpTo(partition, 2).read(partition.view(), 0));
+      assertEquals(1, builderUpTo(partition, 0).read(partition.view(), 0));
+    }
+  }
+
+  @Test
+  void readFailsIfLogIsClosed(@TempDir Path directory) throws Exception {
+    HostedPartitionHandle partition;
+    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory)) {
+      partition = partitions.lead(0, 1);
+      LeaderPartitionsFixture.append(partition);
+    }
+    DeadLetterBatchBuilder batch = builderUpTo(partition, 0);
+    LogView view = partition.view();
+    assertThrows(IOException.class, () -> batch.read(view, 0));
+  }
+
+  private static DeadLetterBatchBuilder builderUpTo(
+      HostedPartitionHandle partition, long lastOffset) {
+    DeadLetterOffsetRange records = new DeadLetterOffsetRange(0, lastOffset, (short) 1, true);
+    return new DeadLetterBatchBuilder("g", partition.topicPartition(), records, 1 << 20);
   }
 }
