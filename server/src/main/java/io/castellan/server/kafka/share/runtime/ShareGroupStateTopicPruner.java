@@ -86,17 +86,23 @@ public final class ShareGroupStateTopicPruner {
         ignoredError -> {});
   }
 
-  private void delete(HostedPartitionHandle partition, int partitionIndex, long until) {
+  /** Deletes the records before {@code until}. Thread-safe. */
+  void delete(HostedPartitionHandle partition, int partitionIndex, long until) {
     partition.deleteRecords(
         until,
         TIMEOUT_MS,
         (error, logStartOffset) -> {
+          if (error != ErrorCode.NONE) {
+            log.warn(
+                "Failed to delete obsolete records from __share_group_state partition={} error={}",
+                partitionIndex,
+                error);
+            return;
+          }
           log.info(
-              "Deletion of obsolete records from __share_group_state finished partition={}"
-                  + " logStartOffset={} result={}",
+              "Deleted obsolete records from __share_group_state partition={} logStartOffset={}",
               partitionIndex,
-              logStartOffset,
-              error);
+              logStartOffset);
           long retained = partition.view().logEndOffset() - until;
           lane.execute(() -> retainedRecords.put(partitionIndex, retained));
         });

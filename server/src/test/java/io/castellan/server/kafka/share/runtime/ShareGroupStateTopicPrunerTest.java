@@ -1,0 +1,30 @@
+package io.castellan.server.kafka.share.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ShareGroupStateTopicPrunerTest {
+  @Test
+  @SuppressWarnings("NullAway") // Deleting records does not use the coordinator runtime.
+  void logsFailedDeletionAsWarning(@TempDir Path directory) throws Exception {
+    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory);
+        BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
+      HostedPartitionHandle partition = partitions.lead(0, 1);
+      ShareGroupStateTopicPruner pruner =
+          new ShareGroupStateTopicPruner(null, partitions.table(), partition.lane(), 1000);
+
+      pruner.delete(partition, 0, 5);
+      // The append runs on the partition's lane after the deletion.
+      LeaderPartitionsFixture.append(partition);
+
+      lines.assertOne("WARN", "__share_group_state", "partition=0 error=OFFSET_OUT_OF_RANGE");
+      assertEquals(List.of(), lines.containing("INFO", "__share_group_state"));
+    }
+  }
+}
