@@ -42,7 +42,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     this.endTxnProcessor = new EndTxnProcessor(markerWriter);
     this.initProcessor =
         new InitProducerIdProcessor(entries, endTxnProcessor, waiters, this::newEntry);
-    this.expiration = new TxnExpirationManager(entries, endTxnProcessor, options);
+    this.expiration = new TxnExpirationManager(entries, endTxnProcessor, waiters, options);
   }
 
   private TransactionalIdCoordinatorState newEntry(String id) {

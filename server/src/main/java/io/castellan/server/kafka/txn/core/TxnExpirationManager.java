@@ -21,6 +21,7 @@ final class TxnExpirationManager {
 
   private final Map<String, TransactionalIdCoordinatorState> entries;
   private final EndTxnProcessor endTxnProcessor;
+  private final DeferredTxnCoordinatorRequests waiters;
   private final TxnCoordinatorOptions options;
   private long timeoutCheckAtMs = Long.MAX_VALUE;
   private long expiryCheckAtMs = Long.MAX_VALUE;
@@ -28,9 +29,11 @@ final class TxnExpirationManager {
   TxnExpirationManager(
       Map<String, TransactionalIdCoordinatorState> entries,
       EndTxnProcessor endTxnProcessor,
+      DeferredTxnCoordinatorRequests waiters,
       TxnCoordinatorOptions options) {
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
+    this.waiters = waiters;
     this.options = options;
   }
 
@@ -131,6 +134,7 @@ final class TxnExpirationManager {
             if (error == ErrorCode.NONE) {
               entries.remove(entry.id, entry);
             }
+            waiters.onChange(entry, nowMs, next);
           }
           if (error == ErrorCode.NONE) {
             log.info(

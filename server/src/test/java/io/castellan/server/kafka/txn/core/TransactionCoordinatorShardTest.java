@@ -186,6 +186,27 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
+  void retriesDeferredRequestOnceTombstoneIsWritten() {
+    assertEquals("70 0", init(-1, NO_EPOCH));
+    nowMs += 60_000;
+    CoordinatorEffects tombstoneWrite = new CoordinatorEffects();
+    shard.onTime(nowMs, tombstoneWrite);
+
+    List<String> responses = new ArrayList<>();
+    CoordinatorEffects out = new CoordinatorEffects();
+    shard.initProducerId(
+        new InitProducerIdParams("x", 3_000, -1, NO_EPOCH, 71),
+        result -> responses.add(text(result)),
+        nowMs,
+        out);
+    applyEffects(out);
+    assertEquals(List.of(), responses);
+
+    applyEffects(tombstoneWrite);
+    assertEquals(List.of("71 0"), responses);
+  }
+
+  @Test
   void logsExpiredTransactionalIds() {
     try (LoggerCapture log = new LoggerCapture(TxnExpirationManager.class)) {
       assertEquals("70 0", init(-1, NO_EPOCH));
