@@ -110,11 +110,11 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         // A corrupt batch may have an arbitrary last offset.
         if (next <= offset || (next > end && next > handle.view().logEndOffset())) {
           throw new IOException(
-              "Corrupt batch: next offset "
-                  + next
-                  + " is beyond the log end or not after the read offset ("
+              "Corrupt batch at offset "
                   + offset
-                  + ")");
+                  + ": the next offset, "
+                  + next
+                  + (next <= offset ? ", does not advance" : ", is beyond the log end offset"));
         }
         offset = next;
       }

@@ -37,6 +37,8 @@ public final class Partition {
   private static final String NO_DESCRIPTORS_MESSAGE = "the broker is out of file descriptors";
   private static final String FILE_MISSING_MESSAGE = "a file of the log was deleted";
   private static final String DIRECTORY_FAILED_MESSAGE = "log directory failed";
+  private static final String LOG_CORRUPT_MESSAGE = "the partition's log is corrupt";
+  private static final String OFFLINE_MESSAGE = "the partition is offline after a storage error";
 
   private static final Logger log = LoggerFactory.getLogger(Partition.class);
 
@@ -524,7 +526,7 @@ public final class Partition {
               e.getMessage());
       markOffline();
       dataLossHandler.onOffline();
-      return DIRECTORY_FAILED_MESSAGE;
+      return LOG_CORRUPT_MESSAGE;
     }
     logManager.onLogFailure(partitionLog, e);
     return DIRECTORY_FAILED_MESSAGE;
@@ -713,7 +715,7 @@ public final class Partition {
   private void cleanUpAfterOffline() {
     stopLeading();
     stopFollowing();
-    fail(staged.takeAll(), DIRECTORY_FAILED_MESSAGE);
+    fail(staged.takeAll(), OFFLINE_MESSAGE);
     failDelayedOperations(ErrorCode.KAFKA_STORAGE_ERROR);
     delayedFetches.wakeAll();
   }

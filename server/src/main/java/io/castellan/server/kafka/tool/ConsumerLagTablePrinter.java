@@ -44,7 +44,7 @@ final class ConsumerLagTablePrinter {
     int topicWidth = width(rows.stream().map(Row::topicOrPartition).toList(), "TOPIC");
     String format = "%-" + groupWidth + "s  %-" + topicWidth + "s  %12s";
     out.printf(format, "GROUP", partitions ? "PARTITION" : "TOPIC", "LAG");
-    out.println(watchMode ? "  READ/S      LEFT" : "");
+    out.println(watchMode ? "  CONSUMED/S  TIME TO CATCH UP" : "");
     double seconds = (double) (nowNanos - previousNanos) / TimeUnit.SECONDS.toNanos(1);
     Map<String, Row> currentRows = new HashMap<>();
     for (Row row : rows) {
@@ -52,7 +52,7 @@ final class ConsumerLagTablePrinter {
       Row earlier = previousRows.get(row.name());
       if (earlier != null) {
         long perSecond = Math.max(0, Math.round((row.committed - earlier.committed) / seconds));
-        out.printf("  %6d  %8s", perSecond, timeLeft(row.records, perSecond));
+        out.printf("  %10d  %16s", perSecond, timeLeft(row.records, perSecond));
       }
       out.println();
       currentRows.put(row.name(), row);
