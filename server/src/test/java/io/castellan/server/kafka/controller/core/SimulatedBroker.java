@@ -229,8 +229,11 @@ final class SimulatedBroker {
     controllerId = senderId;
     if (possibleDataLoss && !dataLossReported && brokerEpoch == epoch) {
       dataLossReported = true;
+      int expectedIncarnation = incarnation;
       scheduler.schedule(
-          DATA_LOSS_FLAG_CLEAR_MS, DATA_LOSS_FLAG_CLEAR_MS, () -> clearDataLossFlag(incarnation));
+          DATA_LOSS_FLAG_CLEAR_MS,
+          DATA_LOSS_FLAG_CLEAR_MS,
+          () -> clearDataLossFlag(expectedIncarnation));
     }
     if (!(request instanceof ControllerToBrokerQueue.UpdateMetadataBatch)) {
       scheduler.trace(
