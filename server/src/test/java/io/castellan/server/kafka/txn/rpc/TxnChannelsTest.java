@@ -76,6 +76,8 @@ class TxnChannelsTest {
     TxnMarkerChannel channel = new TxnMarkerChannel(client, loop);
     List<Future<TxnMarkerOutcome>> outcomes =
         List.of(send(channel, 7), send(channel, 3), send(channel, 7), send(channel, 5));
+    // The event loop may read a response before it runs queued tasks, so wait for all four sends.
+    loop.submit(() -> {}).sync();
     TxnMarkerOutcome written = TxnMarkerSender.outcomeOf(ErrorCode.NONE);
     try (Socket socket = accept()) {
       respond(socket, apiVersions(ApiKey.WRITE_TXN_MARKERS, 1));
