@@ -71,9 +71,9 @@ final class BrokerSupervisor implements AutoCloseable {
     try {
       broker = brokerStarter.start(logDirFailureCallback(attempt));
     } catch (Exception e) {
-      // A StorageException without a cause is not a disk failure, for example a directory that
-      // belongs to another broker. Once all log directories are offline, any exception is treated
-      // as a consequence of that.
+      // Retry only after a disk failure, which is a StorageException with a cause. One without a
+      // cause reports another problem, such as a directory that belongs to another broker. If all
+      // log directories are already offline, any exception counts as a disk failure.
       if (!failed && (!(e instanceof StorageException) || e.getCause() == null)) {
         throw e;
       }

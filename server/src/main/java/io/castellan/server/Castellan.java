@@ -81,7 +81,8 @@ public final class Castellan {
   /**
    * Exits after an Error during startup, such as a missing class or an OutOfMemoryError. The
    * components that already started have their own threads and would otherwise keep serving. They
-   * are not closed, as in a crash, because nothing they might still write can be trusted.
+   * are abandoned as in a crash instead of being closed, because nothing they might still write can
+   * be trusted.
    */
   private static void exitOnStartupError(Error error) {
     Throwable cause = error.getCause();
@@ -137,11 +138,13 @@ public final class Castellan {
       }
       throw e;
     } finally {
-      // Has no effect if startup succeeded, because the future is then already complete.
+      // Notify the shutdown hook that there is no node to close. If startup succeeded, the future
+      // already holds the node and this call has no effect.
       started.complete(Optional.empty());
     }
     if (interrupted.get()) {
-      return; // startup finished first, so the shutdown hook closes the node
+      // Startup completed despite the interrupt, so the shutdown hook closes the node.
+      return;
     }
     Path ready = readyFile();
     if (ready != null) {
@@ -155,7 +158,10 @@ public final class Castellan {
     awaitShutdown(log);
   }
 
-  /** Resizes the young generation as needed and blocks until a signal terminates the process. */
+  /**
+   * Blocks until a signal terminates the process, and meanwhile enlarges the JVM's young generation
+   * when needed.
+   */
   private static void awaitShutdown(Logger log) throws InterruptedException {
     CountDownLatch never = new CountDownLatch(1);
     try {
@@ -174,7 +180,8 @@ public final class Castellan {
 
   /**
    * The shutdown hook, which runs on a signal or on exit after a failed startup. If startup is
-   * still in progress, it is interrupted and closes what it has opened.
+   * still in progress, the hook interrupts the main thread, which then closes the components that
+   * it has started.
    */
   private static void shutDown(
       Logger log, Runnable interrupt, CompletableFuture<Optional<Node>> started) {
@@ -188,7 +195,7 @@ public final class Castellan {
       if (starting) {
         log.info("Castellan has shut down");
       }
-      return; // startup failed, or has already closed everything
+      return; // Startup failed or was interrupted, so there is no running node to close.
     }
     log.info("Castellan is shutting down");
     try {

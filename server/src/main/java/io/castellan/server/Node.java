@@ -220,8 +220,9 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Halts the process after a lane has failed. Nothing is closed, because anything the lane might
-   * still write cannot be trusted; its unacknowledged requests are never acknowledged.
+   * Halts the process after a lane has failed. No component is closed, because anything the lane
+   * might still write cannot be trusted. Requests that the lane has not yet acknowledged get no
+   * response.
    */
   private static void onLaneFailure(Lane lane, Throwable cause) {
     try {

@@ -36,7 +36,8 @@ final class StartupSummary {
     if (secureAddress != null) {
       addresses.add(describe(secureAddress) + " with TLS");
     }
-    // An ensemble member finishes startup without waiting for an election.
+    // An ensemble member finishes startup without waiting for a leader election, so the message
+    // says that clients can connect only while there is a quorum.
     String condition = config.ensemble() == null ? "" : " while the ensemble has a quorum";
     lines.add("ZooKeeper clients can connect to " + addresses + condition);
 

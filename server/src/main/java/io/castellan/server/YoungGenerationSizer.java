@@ -32,7 +32,10 @@ final class YoungGenerationSizer {
   /** Number of young collections per interval at which the server counts as busy. */
   private static final int BUSY_COLLECTIONS = 5;
 
-  /** Old generation size that results in an eden of about 38 MB. */
+  /**
+   * The old generation size to aim for. The JVM derives the young generation's size from it, which
+   * gives an eden of about 38 MB.
+   */
   private static final long TARGET_OLD_GEN_BYTES = 96 << 20;
 
   /**
@@ -81,7 +84,8 @@ final class YoungGenerationSizer {
   boolean adjust() {
     long before = collections;
     collections = collector.getCollectionCount();
-    // A heap that has grown by itself has a large enough eden, and a full collection would be slow.
+    // Do nothing if collections are infrequent or the heap is already large. A large heap has
+    // enough eden space, and the full collection that a resize needs would be slow.
     if (collections - before < BUSY_COLLECTIONS || isLarge()) {
       return true;
     }
@@ -105,7 +109,8 @@ final class YoungGenerationSizer {
     long freePercent = 100 - Math.max(1, 100 * maxLiveBytes / TARGET_OLD_GEN_BYTES);
     String originalMin = flags.getVMOption(MIN_FREE).getValue();
     String originalMax = flags.getVMOption(MAX_FREE).getValue();
-    flags.setVMOption(MAX_FREE, "100"); // the JVM rejects a minimum above the maximum
+    // The JVM rejects a MinHeapFreeRatio above MaxHeapFreeRatio.
+    flags.setVMOption(MAX_FREE, "100");
     flags.setVMOption(MIN_FREE, Long.toString(freePercent));
     long edenBefore = edenBytes();
     long startNanos = System.nanoTime();

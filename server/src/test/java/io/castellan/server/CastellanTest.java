@@ -26,7 +26,8 @@ class CastellanTest {
   @TempDir Path directory;
 
   /**
-   * ZooKeeper is already serving when the broker fails to load a class, and must not keep running.
+   * The embedded ZooKeeper server is already running when the broker fails to load a class. The
+   * whole process must exit instead of leaving ZooKeeper running.
    */
   @Test
   void errorDuringStartupExitsProcessWithOneErrorLine() throws Exception {
@@ -110,11 +111,12 @@ class CastellanTest {
   }
 
   /**
-   * Other brokers need this ZooKeeper server's vote, so it keeps running when its own broker cannot
-   * start. The exit code must still report the failure to systemd.
+   * The ensemble needs this ZooKeeper server's vote, so the process keeps running when its broker
+   * cannot start. When the process is stopped later, its exit code must still report the failure to
+   * systemd.
    */
   @Test
-  void ensembleMemberKeepsServingWithoutBrokerAndExitsWithFailure() throws Exception {
+  void zooKeeperKeepsServingAfterBrokerFailureAndLaterExitCodeIsNonZero() throws Exception {
     int port = FreePorts.free();
     Files.createDirectory(directory.resolve("zookeeper"));
     Files.writeString(directory.resolve("zookeeper/myid"), "1");

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that a broker stays in its cluster when a trailing comment has become part of the chroot.
+ * Checks that a broker stays in its existing cluster when the zookeeper.connect line ends in a
+ * comment, which Apache Kafka reads as part of the chroot path.
  */
 class ChrootWithTrailingCommentTest {
   private final int port = FreePorts.free();
@@ -22,7 +23,7 @@ class ChrootWithTrailingCommentTest {
   @TempDir Path dir;
 
   @Test
-  void treatsTrailingCommentAsChrootOnlyIfClusterAlreadyExistsThere() throws Exception {
+  void keepsCommentInChrootPathOnlyIfClusterExistsUnderThatPath() throws Exception {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.resolve("zk").toString(),

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests where a broker reads its ACLs from and which authorization decisions it logs. */
-@SuppressWarnings("try") // the node only needs to stay open
+@SuppressWarnings("try") // try-with-resources only keeps the server running
 @Timeout(90)
 class KafkaAclAuthorizerIntegrationTest {
   private static final String ONLY_ALICE = acl("User:alice", "All");
@@ -73,7 +73,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void readsWatchesAndWritesAclsInSeparateAuthorizerZooKeeper() throws Exception {
+  void usesSeparateZooKeeperForAclsWhenAuthorizerUrlIsSet() throws Exception {
     int otherPort = FreePorts.free();
     ZooKeeper other = zooKeeper(otherPort);
     create(other, "/acls/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
@@ -105,7 +105,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void doesNotStartWithoutTheAuthorizersZooKeeper() {
+  void brokerDoesNotStartIfAuthorizerZooKeeperIsUnreachable() {
     String url = "127.0.0.1:" + FreePorts.free();
     Map<String, String> keys =
         Map.of("authorizer.zookeeper.url", url, "authorizer.zookeeper.connection.timeout.ms", "50");
@@ -128,7 +128,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void logsDeniedRequestsButNotFallbackChecksOrFilteredTopics() throws Exception {
+  void logsAuthorizationDenialOnlyWhenItFailsTheRequest() throws Exception {
     create(zk, "/kafka-acl/Cluster/kafka-cluster", acl("User:ANONYMOUS", "ClusterAction"), OPEN);
     create(zk, "/kafka-acl/Topic/own", acl("User:ANONYMOUS", "Create"), OPEN);
     create(zk, "/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
@@ -164,7 +164,8 @@ class KafkaAclAuthorizerIntegrationTest {
               Map.of(new ConfigResource(ConfigResource.Type.BROKER, "1"), List.of(set)))
           .all()
           .get();
-      // Each update ends with the line that lists the per-broker keys.
+      // The last line that the broker logs for a config update contains "perBrokerKeys", so collect
+      // the lines before it as warnings.
       for (String line = next(lines); !line.contains("perBrokerKeys=["); line = next(lines)) {
         warnings.add(line);
       }

@@ -30,7 +30,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@SuppressWarnings("try") // the node only needs to stay open
+@SuppressWarnings("try") // try-with-resources only keeps the server running
 class NodeTest {
   @TempDir Path directory;
 
@@ -92,7 +92,7 @@ class NodeTest {
   }
 
   @Test
-  void summaryListsTlsPortOnce() {
+  void startupSummaryListsZooKeeperTlsPortOnlyOnce() {
     InetSocketAddress plain = new InetSocketAddress(InetAddress.getLoopbackAddress(), 2181);
     InetSocketAddress secure = new InetSocketAddress(InetAddress.getLoopbackAddress(), 2281);
     StartupSummary both = new StartupSummary();
@@ -169,8 +169,9 @@ class NodeTest {
   }
 
   /**
-   * All brokers depend on this ZooKeeper server's vote. The broker in the same process restarts
-   * once its disks are usable again.
+   * The ZooKeeper server must keep running when the broker in the same process loses its log
+   * directories, because all brokers depend on the ensemble's quorum. The broker restarts once its
+   * disks are usable again.
    */
   @Test
   void ensembleMemberKeepsServingWhenBrokerLogDirsFail() throws Exception {
@@ -199,7 +200,7 @@ class NodeTest {
       // Creating a topic makes the broker write to the broken log directory.
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1)));
       awaitRefused(kafkaPort);
-      admin.close(Duration.ZERO); // the request will never get a response
+      admin.close(Duration.ZERO); // Do not wait for a response from the stopped broker.
       assertTrue(node.hasFailed());
       assertTrue(fourLetterWord(port, "srvr").contains("Mode: leader"));
 

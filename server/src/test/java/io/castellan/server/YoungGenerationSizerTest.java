@@ -58,8 +58,8 @@ class YoungGenerationSizerTest {
   }
 
   /**
-   * Retains the given MiB, allocates the given MiB of garbage per interval, and prints how eden
-   * changed.
+   * A test program that keeps some memory live, allocates garbage in each interval, and prints how
+   * the size of eden changed. Its arguments give the two amounts in MiB.
    */
   static final class AllocationLoad {
     private static final List<byte[]> RETAINED = new ArrayList<>();

@@ -27,8 +27,8 @@ public final class DecodeException extends RuntimeException {
   }
 
   private DecodeException(String path, String detail, @Nullable DecodeException cause) {
-    // Only the original exception records a stack trace. The copies that extend its path use it as
-    // their cause.
+    // Only the original exception records a stack trace. A copy that prepends a field name to the
+    // path keeps the original as its cause.
     super(path.isEmpty() ? detail : path + ": " + detail, cause, false, cause == null);
     this.path = path;
     this.detail = detail;

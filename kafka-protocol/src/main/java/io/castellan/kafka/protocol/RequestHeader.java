@@ -91,7 +91,9 @@ public record RequestHeader(
     return clientId;
   }
 
-  /** Returns whether the next {@code length} bytes equal the text and are all ASCII. */
+  /**
+   * Returns whether the buffer's next {@code length} bytes are all ASCII and equal the given text.
+   */
   private static boolean nextBytesEqual(String text, ByteBuf in, int length) {
     int start = in.readerIndex();
     if (text.length() != length) {
@@ -99,7 +101,8 @@ public record RequestHeader(
     }
     for (int i = 0; i < length; i++) {
       if (in.getByte(start + i) != text.charAt(i)) {
-        // A non-ASCII byte is negative, so it never equals a char.
+        // A non-ASCII byte is negative in Java and a char never is, so this comparison also rejects
+        // non-ASCII bytes.
         return false;
       }
     }

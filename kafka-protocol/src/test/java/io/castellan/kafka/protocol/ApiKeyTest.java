@@ -16,7 +16,8 @@ class ApiKeyTest {
     for (ApiKey key : ApiKey.values()) {
       ApiMessageType apache = ApiMessageType.fromApiKey(key.id());
       if (apache.highestSupportedVersion(false) < 0) {
-        // Kafka 4.0 removed this API: its enum constant remains but has no versions.
+        // Skip the APIs that Kafka 4.0 removed. Apache Kafka keeps their enum constants, but with
+        // no versions to compare.
         continue;
       }
       assertEquals(

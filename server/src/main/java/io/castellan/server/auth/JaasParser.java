@@ -41,7 +41,10 @@ final class JaasParser {
   private final String text;
   private final @Nullable ConfigFileCharsetDecoder file;
 
-  /** The line on which each syntax extension first occurs. */
+  /**
+   * Maps each kind of non-standard JAAS syntax found, such as a {@code #} comment, to the line
+   * where it first occurs.
+   */
   private final Map<String, Integer> extensions = new LinkedHashMap<>();
 
   private final List<String> duplicates = new ArrayList<>();
@@ -54,7 +57,10 @@ final class JaasParser {
     this.file = file;
   }
 
-  /** Returns a parser for {@link #modules}. Quotes around the whole text are removed. */
+  /**
+   * Returns a parser for the body of one JAAS section, to be read with {@link #modules}. Quotes
+   * around the whole text are removed.
+   */
   static JaasParser ofSection(String text) {
     String trimmed = text.trim();
     boolean quoted =
@@ -68,7 +74,7 @@ final class JaasParser {
     return parser;
   }
 
-  /** Returns a parser for {@link #sections}. */
+  /** Returns a parser for a whole JAAS file, to be read with {@link #sections}. */
   static JaasParser ofFile(ConfigFileCharsetDecoder file) {
     String text =
         file.lines().stream()
@@ -125,8 +131,8 @@ final class JaasParser {
   }
 
   /**
-   * Returns the syntax extensions found so far, which the JDK and Apache Kafka do not accept, with
-   * their line numbers.
+   * Describes the non-standard syntax found so far, with line numbers. This parser accepts that
+   * syntax, but the JDK and Apache Kafka do not.
    */
   List<String> extensions() {
     List<String> found = new ArrayList<>();
@@ -141,7 +147,10 @@ final class JaasParser {
     return duplicates;
   }
 
-  /** Returns the first line with a name or password that is not UTF-8, or 0 if there is none. */
+  /**
+   * Returns the number of the first line that has a name or password that is not valid UTF-8, or 0
+   * if there is none.
+   */
   int undecodableLine() {
     return undecodableLine;
   }
@@ -189,7 +198,8 @@ final class JaasParser {
     while (position < text.length() && text.charAt(position) <= ' ') {
       advance(1);
     }
-    // An unquoted value may start with any character, so skip whitespace only before a quote.
+    // Skip non-ASCII whitespace, such as a no-break space, only if a quote follows it. Otherwise it
+    // may be the first character of an unquoted value.
     int start = position;
     while (blankLength() > 0) {
       position += blankLength();
@@ -357,8 +367,9 @@ final class JaasParser {
     if (file == null && text.startsWith(MISREAD_SPACE, position)) {
       return MISREAD_SPACE.length();
     }
-    // A 0xA0 that follows another non-ASCII character may be a byte of a misread UTF-8 letter
-    // rather than a no-break space.
+    // In UTF-8 text that was read as ISO-8859-1, the character 0xA0 can be part of a multi-byte
+    // letter. It therefore does not count as a no-break space if it follows another non-ASCII
+    // character.
     char c = text.charAt(position);
     boolean partOfLetter =
         file == null && c == '\u00a0' && position > 0 && text.charAt(position - 1) >= 0x80;

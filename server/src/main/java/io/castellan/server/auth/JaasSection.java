@@ -99,7 +99,8 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
         return null;
       }
     }
-    // "==file" tells the JVM to ignore its other JAAS files. Only this file is read here anyway.
+    // A leading "=" (as in -Djava.security.auth.login.config==file) makes the JVM ignore its other
+    // JAAS files. Castellan reads only the named file anyway, so the "=" is dropped.
     String text = file.startsWith("=") ? file.substring(1) : file;
     try {
       URI uri = Files.exists(Path.of(text)) ? Path.of(text).toUri() : uriOf(text);
@@ -129,7 +130,10 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     return URI.create(text);
   }
 
-  /** Parses a file that the JDK would misread or reject. Returns null if the JDK can read it. */
+  /**
+   * Parses a JAAS file with Castellan's lenient parser if the JDK would misread or reject the file.
+   * Returns null if the JDK can read it.
+   */
   private static @Nullable Configuration parseIfExtended(URI uri) {
     Path file = Path.of(uri.isOpaque() ? uri.getSchemeSpecificPart() : uri.getPath());
     if (!Files.isRegularFile(file)) {

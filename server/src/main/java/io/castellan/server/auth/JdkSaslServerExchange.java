@@ -36,7 +36,8 @@ final class JdkSaslServerExchange implements SaslServerExchange {
     try {
       server.dispose();
     } catch (SaslException e) {
-      // A failure to dispose is ignored, because the exchange holds no other resources.
+      // Ignore a failure to dispose of the SaslServer, because this exchange has nothing else to
+      // release.
     }
   }
 }

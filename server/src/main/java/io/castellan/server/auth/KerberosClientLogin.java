@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 public final class KerberosClientLogin implements SaslClientLogin {
   private static final String NAME = "GSSAPI";
 
-  /** A ticket that expires sooner than this is replaced. */
+  /**
+   * A Kerberos ticket-granting ticket is replaced when its remaining lifetime is shorter than this.
+   */
   private static final Duration MIN_TICKET_LIFETIME = Duration.ofMinutes(5);
 
   private final JaasSection section;

@@ -19,7 +19,10 @@ public record ScramClientLogin(ScramHash hash, String user, String password)
   private static final int NONCE_BYTES = 18;
   private static final int MIN_ITERATIONS = 4096;
 
-  /** Limits how long a server can make the event loop spend on hashing. */
+  /**
+   * The highest SCRAM iteration count that the client accepts. It limits how long a server can keep
+   * the client's event loop busy with password hashing.
+   */
   private static final int MAX_ITERATIONS = 1_000_000;
 
   private static final String GS2_HEADER = "n,,";
@@ -107,7 +110,7 @@ public record ScramClientLogin(ScramHash hash, String user, String password)
           return iterations;
         }
       } catch (NumberFormatException e) {
-        // The SaslException below also covers a count that is not a number.
+        // The iteration count is not a number. Fall through to the SaslException below.
       }
       throw new SaslException(
           "The server's SCRAM iteration count is invalid (must be from "

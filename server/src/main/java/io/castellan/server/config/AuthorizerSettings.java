@@ -20,7 +20,10 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
 
   private static final String CLASS_KEY = "authorizer.class.name";
 
-  /** Apache Kafka's ZooKeeper-based authorizer, and its name before 2.4. */
+  /**
+   * The class names of Apache Kafka's ZooKeeper-based authorizer: the current one and the one used
+   * before Kafka 2.4.
+   */
   private static final Set<String> SUPPORTED_CLASSES =
       Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
@@ -49,7 +52,8 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
               + " is not supported. Castellan cannot load custom authorizers, and ignoring this one"
               + " would allow all requests. Use kafka.security.authorizer.AclAuthorizer");
     }
-    // Validate now, so that an invalid value is reported before the broker connects.
+    // Parse the authorizer's ZooKeeper config now, only to validate it, so that an invalid value is
+    // reported before the broker connects.
     AuthorizerZkConfig.of(settings, ZooKeeperConnect.of(settings));
     Set<String> superUsers = new TreeSet<>();
     for (String user : settings.originals().getOrDefault("super.users", "").split(";", -1)) {

@@ -129,9 +129,9 @@ public record BrokerConfig(
   }
 
   /**
-   * Returns this config with the chroot as Apache Kafka reads it, for example with a trailing
-   * comment as part of the path. Returns null if that is the chroot that {@link #zooKeeper} already
-   * has.
+   * Returns a copy of this config that uses the chroot that Apache Kafka would read from the file,
+   * for example with a trailing comment as part of the path. Returns null if that chroot is the
+   * same as the one in {@link #zooKeeper}.
    */
   public @Nullable BrokerConfig withLiteralChroot() {
     ConfigFileDiagnostics diagnostics = settings.diagnostics();

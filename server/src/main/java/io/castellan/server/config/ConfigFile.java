@@ -16,10 +16,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A zoo.cfg, dynamic config, server.properties or client properties file, parsed in two ways: the
- * intended reading from {@link LenientPropertiesParser}, and the literal reading that Apache's
- * servers use. Also collects warnings for the operator. {@link LiteralConfigFallbackResolver}
- * decides where the literal reading must be kept.
+ * A zoo.cfg, dynamic config, server.properties or client properties file, with warnings about it
+ * for the operator.
+ *
+ * <p>The file is parsed twice. {@link LenientPropertiesParser} gives the intended values, for
+ * example without trailing comments. Strict parsing gives the literal values, which Apache Kafka
+ * and Apache ZooKeeper would use. {@link LiteralConfigFallbackResolver} decides where a literal
+ * value must stay in effect.
  */
 final class ConfigFile {
   private static final int MAX_HINTS = 3;
@@ -31,7 +34,7 @@ final class ConfigFile {
   private final Map<String, String> values = new TreeMap<>();
   private final Map<String, String> literal;
 
-  /** At most one warning about the value of each key. */
+  /** The warnings about config values, at most one per config key. */
   private final Map<String, String> valueWarnings = new LinkedHashMap<>();
 
   private final List<String> otherWarnings = new ArrayList<>();
@@ -97,7 +100,10 @@ final class ConfigFile {
     return literal;
   }
 
-  /** Applies a command-line override to both readings. */
+  /**
+   * Applies a command-line override to both the leniently parsed values and the values as Apache's
+   * servers read them.
+   */
   void override(String key, String value) {
     values.put(key, value);
     literal.put(key, value);
@@ -105,20 +111,24 @@ final class ConfigFile {
     valueWarnings.remove(key);
   }
 
-  /** Makes the literal reading of a key effective, which may unset the key. */
+  /**
+   * Replaces a key's leniently parsed value with the value that Apache's servers read, or unsets
+   * the key if they do not see it.
+   */
   void useLiteral(String key) {
     usesLiteralValue = true;
     values.compute(key, (name, intended) -> literal.get(key));
   }
 
   /**
-   * Sets the warning about a key's value. The given text follows the key's name in the sentence.
+   * Sets the warning about a key's value. The warning consists of the file name, the key's line and
+   * name, and then the given text.
    */
   void warn(String key, String sentence) {
     valueWarnings.put(key, path + ": " + describeLocation(key) + " " + sentence);
   }
 
-  /** Adds a complete warning about another file that this one refers to. */
+  /** Adds an already formatted warning about another file that this config file refers to. */
   void addWarning(String warning) {
     otherWarnings.add(warning);
   }
@@ -149,8 +159,9 @@ final class ConfigFile {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      // Warn against correcting the file blindly: if the literal reading of a line is in effect,
-      // correcting that line would hide existing data.
+      // If a line is being used as Apache's servers read it, ask the operator to read the other
+      // warnings before correcting it. The correction could point the server away from its existing
+      // data.
       boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
           ConfigFileCharsetDecoder.differenceWarning(path, product, differences)
@@ -218,8 +229,9 @@ final class ConfigFile {
   }
 
   /**
-   * Keeps the literal reading of a path if that file exists. Data directories are handled
-   * separately.
+   * Checks a config entry that names a file. If the file exists only under the name that Apache's
+   * servers would read (for example, including a trailing comment), that name is used. Data
+   * directories are handled separately.
    */
   private void checkPath(Entry entry) {
     String key = entry.key();
@@ -236,7 +248,10 @@ final class ConfigFile {
     }
   }
 
-  /** Returns why a key's path may not mean what its author intended, with the remedy, or null. */
+  /**
+   * Returns a warning and a remedy if the key's path is probably not what the operator meant, for
+   * example because it contains a backslash. Otherwise returns null.
+   */
   @Nullable String ambiguity(String key) {
     Entry entry = byKey.get(key);
     if (entry == null) {
@@ -290,7 +305,10 @@ final class ConfigFile {
   private static final class Patterns {
     static final Pattern SECRET = Pattern.compile("(?i)password$|superDigest$");
 
-    /** Group 1 is the name of the config provider, if this could be a reference to one. */
+    /**
+     * Matches text that looks like a variable reference. If the text could be a config provider
+     * reference, capture group 1 is the provider's name.
+     */
     static final Pattern VARIABLE =
         Pattern.compile("\\$\\{(?:([^}:]*):)?[^}]*}|\\$[A-Za-z_]\\w*|%[A-Za-z_]\\w+%");
   }

@@ -30,7 +30,7 @@ public final class ConfigFileCharsetDecoder {
   private static final int MAX_LISTED = 10;
   private static final char BYTE_ORDER_MARK = '\ufeff';
 
-  /** The superset of GBK and GB2312. */
+  /** The charset used to decode Chinese text. GB18030 is a superset of GBK and GB2312. */
   private static final String GBK = "GB18030";
 
   /**
@@ -40,9 +40,9 @@ public final class ConfigFileCharsetDecoder {
    */
   public record Line(String text, Charset charset) {
     /**
-     * Returns part of this line as a program that assumes the given charset would read it, so that
-     * passwords keep the value they have there. UTF-16 text is returned unchanged, because no such
-     * program can read it.
+     * Returns part of this line as it would be decoded with the given charset. This keeps a
+     * password's value the same as in a program that assumes that charset. Text from a UTF-16 file
+     * is returned unchanged, because such a program cannot read the file at all.
      */
     public String readAs(Charset assumed, String part) {
       return isUtf16(charset) ? part : new String(part.getBytes(charset), assumed);
@@ -116,8 +116,8 @@ public final class ConfigFileCharsetDecoder {
   }
 
   /**
-   * Describes the encoding feature that Apache's servers cannot read, or returns null if there is
-   * none.
+   * Returns "UTF-16 text" or "byte order mark" if the file uses one of these, which Apache's
+   * servers cannot read. Otherwise returns null.
    */
   public @Nullable String unsupportedEncoding() {
     if (isUtf16(charset)) {
@@ -165,15 +165,18 @@ public final class ConfigFileCharsetDecoder {
     return bytes;
   }
 
-  /** Encodes lines of this file and added ASCII lines in the file's original encoding. */
+  /**
+   * Encodes an edited list of lines in the file's original encoding. Each line must come from this
+   * file or be ASCII.
+   */
   byte[] encode(List<Line> edited) {
     if (isUtf16(charset)) {
       StringBuilder text = new StringBuilder().append(BYTE_ORDER_MARK);
       edited.forEach(line -> text.append(line.text()).append('\n'));
       return text.toString().getBytes(charset);
     }
-    // The byte order mark makes Apache's servers misread the first key. It is kept only while that
-    // line stays first, so that it never affects a different key.
+    // A byte order mark makes Apache's servers misread the key on the first line. Keep the mark
+    // only if the original first line is still first, so that it never affects a different key.
     boolean marked = byteOrderMark && !lines.isEmpty() && edited.indexOf(lines.get(0)) == 0;
     StringBuilder text = new StringBuilder(marked ? "\u00ef\u00bb\u00bf" : "");
     edited.forEach(line -> text.append(line.readAs(ISO_8859_1, line.text())).append('\n'));
@@ -187,8 +190,8 @@ public final class ConfigFileCharsetDecoder {
     if (!isValid(line, UTF_8)) {
       return charset;
     }
-    // Some GBK words are also valid two-byte UTF-8. Chinese text in UTF-8 has three bytes per
-    // character.
+    // Some GBK text is also valid UTF-8 made of two-byte characters. Chinese text in UTF-8 has
+    // three bytes per character, so in a GBK file such a line is read as GBK.
     boolean twoByte = new String(line, UTF_8).chars().allMatch(c -> c < 0x800);
     return twoByte && charset.name().equals(GBK) && isValid(line, charset) ? charset : UTF_8;
   }
@@ -204,7 +207,8 @@ public final class ConfigFileCharsetDecoder {
     if (startsWith(bytes, 0xfe, 0xff)) {
       return UTF_16BE;
     }
-    // Without a byte order mark, ASCII characters have a zero in every other byte.
+    // There is no byte order mark, so detect UTF-16 by its zero bytes: ASCII text in UTF-16 has a
+    // zero in every other byte.
     int little = 0;
     int big = 0;
     for (int i = 0; i + 1 < bytes.length; i += 2) {

@@ -85,11 +85,12 @@ public final class ConfigProviderResolver {
   }
 
   /**
-   * Returns the providers for a dynamic config layer, which may define its own and otherwise uses
-   * those of server.properties. If server.properties restricts what providers may read, only its
-   * own providers are allowed, since others could bypass the restriction.
+   * Returns the config providers for a dynamic broker config, which may define its own providers
+   * and otherwise uses those of server.properties. If server.properties restricts what providers
+   * may read, only the providers defined there are allowed, since others could bypass the
+   * restriction.
    *
-   * @param stored all entries of one dynamic layer
+   * @param stored all entries of one dynamic config (per-broker or cluster-wide)
    */
   public static ConfigProviderResolver forDynamicConfig(Settings file, Map<String, String> stored) {
     Map<String, String> staticConfig = file.originals();
@@ -322,7 +323,7 @@ public final class ConfigProviderResolver {
         return path.toRealPath();
       }
     } catch (IOException e) {
-      // The InvalidPathException below also covers a path that cannot be resolved.
+      // The path cannot be resolved. Fall through to the InvalidPathException below.
     }
     throw new InvalidPathException(path.toString(), "each path must be absolute and must exist");
   }

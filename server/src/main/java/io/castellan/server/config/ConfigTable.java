@@ -85,7 +85,8 @@ public final class ConfigTable {
     return Spelling.nearest(unknown, lines.keySet());
   }
 
-  // Each table is loaded on first use, so a ZooKeeper-only server never loads the broker's.
+  // Each key table is loaded on first use, so a server that runs only ZooKeeper never loads the
+  // broker's table.
   private static final class BrokerHolder {
     static final ConfigTable TABLE =
         load(

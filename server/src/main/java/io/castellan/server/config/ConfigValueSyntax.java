@@ -16,16 +16,20 @@ enum ConfigValueSyntax {
   PLAIN,
   /** A file name. Comments and quotes are stripped. */
   PATH,
-  /** A list of file names, whose commas may be full-width. */
+  /**
+   * A comma-separated list of file names. Full-width commas, as typed on Chinese keyboards, are
+   * also accepted as separators.
+   */
   PATH_LIST,
   /**
-   * A name that other programs compare. Comments and quotes are stripped, but the bytes are decoded
-   * as Apache's servers do.
+   * A name that must match what other programs see, such as {@code broker.rack}. Comments and
+   * quotes are stripped, but the bytes are decoded as ISO-8859-1, as in Apache's servers.
    */
   LABEL,
   /**
-   * Principals. Treated like {@link #LABEL}, but the separators may be full-width. A distinguished
-   * name makes the whole value free text.
+   * A list of principals, such as {@code super.users}. It is parsed like {@link #LABEL}, but
+   * full-width colons and semicolons are accepted as separators. A value that contains an X.500
+   * distinguished name is taken verbatim.
    */
   PRINCIPALS,
   /** Distinguished names, rules and regular expressions, which are taken verbatim. */
@@ -106,7 +110,10 @@ enum ConfigValueSyntax {
     return path ? PATH : PLAIN;
   }
 
-  /** Returns the syntax that applies to a value, given the rest of its line. */
+  /**
+   * Returns the syntax to use for one value: {@link #FREE_TEXT} for a principal list that contains
+   * a distinguished name, otherwise this syntax.
+   */
   ConfigValueSyntax of(String rest) {
     if (this != PRINCIPALS) {
       return this;
@@ -120,8 +127,8 @@ enum ConfigValueSyntax {
   }
 
   /**
-   * Returns whether other programs compare the value, so that it must be decoded as Apache's
-   * servers do.
+   * Returns whether the value is a name, such as a rack or a principal, that must match what other
+   * programs see. Such a value is decoded with the same charset as in Apache's servers.
    */
   boolean isName() {
     return this == LABEL || this == PRINCIPALS;

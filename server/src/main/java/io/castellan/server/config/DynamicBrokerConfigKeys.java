@@ -33,14 +33,14 @@ public final class DynamicBrokerConfigKeys {
       Set.of("max.connections", "max.connection.creation.rate");
 
   /**
-   * This key sizes a thread pool that Castellan does not have. It can be set for all listeners or
-   * for one.
+   * The config key for Apache Kafka's network thread pool, which Castellan does not have. The key
+   * can be set for all listeners or for one.
    */
   private static final String NETWORK_THREADS = "num.network.threads";
 
   /**
-   * Keys that are read-only in Apache Kafka 3.9, which the key table follows, and dynamic since
-   * 4.0.
+   * Config keys that can be updated dynamically since Apache Kafka 4.0. Castellan's key table
+   * follows 3.9 and lists them as read-only.
    */
   private static final Set<String> DYNAMIC_SINCE_4 =
       Set.of(
@@ -83,16 +83,17 @@ public final class DynamicBrokerConfigKeys {
     effective.add("errors.deadletterqueue.auto.create.topics.enable");
     effective.add("errors.deadletterqueue.topic.name.prefix");
     effective.add("num.replica.fetchers");
-    // A new value is accepted at runtime and applies at the next startup.
+    // A dynamic update of the recovery thread count is accepted, and takes effect at the next
+    // startup.
     effective.add("num.recovery.threads.per.data.dir");
     effective.add("transaction.partition.verification.enable");
     return Set.copyOf(effective);
   }
 
   /**
-   * Returns whether a key can only be set in server.properties. Like Apache Kafka, this accepts
-   * unknown keys and any key with a listener prefix. The authorizer's keys are read-only, because
-   * they would be stored but never enforced.
+   * Returns whether a config key can only be set in server.properties. As in Apache Kafka, unknown
+   * keys and keys with a listener prefix are not read-only. The authorizer's keys are read-only,
+   * because a dynamic value would be stored but never enforced.
    */
   public static boolean isReadOnly(String name) {
     ConfigKey key = ConfigTable.broker().find(name);

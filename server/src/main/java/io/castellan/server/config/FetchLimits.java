@@ -21,7 +21,10 @@ public record FetchLimits(int maxBytes, int sessionSlots, int backfillPercent) {
         backfillPercent(System.getProperty(BACKFILL_PROPERTY)));
   }
 
-  /** Parses the system property's value, which is null if it is not set. */
+  /**
+   * Parses the system property that sets the percentage of event loop time for lagging consumers.
+   * Returns the default if the property is not set (null).
+   */
   static int backfillPercent(@Nullable String configured) {
     if (configured == null) {
       return DEFAULT_BACKFILL_PERCENT;

@@ -37,7 +37,8 @@ public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> wo
       }
     }
     if (settings.getBoolean("readonlymode.enabled")) {
-      words.add("isro"); // Clients send isro to find a server that is not read-only.
+      // Read-only mode needs isro, which clients send to find a writable server.
+      words.add("isro");
     }
     return words.contains("*")
         ? new FourLetterWhitelist(texts, true, Set.of())

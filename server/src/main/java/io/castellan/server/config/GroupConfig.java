@@ -35,8 +35,9 @@ public final class GroupConfig {
   }
 
   /**
-   * Returns the broker's value if it is set. Otherwise returns the group key's default, which
-   * follows Apache Kafka 4.x while the broker key's follows 3.9.
+   * Returns the value that a group config key inherits: the matching broker key's value if the
+   * operator set it, otherwise the group key's own default. The broker key's default is not used,
+   * because it follows Apache Kafka 3.9 while group defaults follow 4.x.
    */
   private static @Nullable String inherited(ConfigKey key, Settings broker) {
     return key.inherits().stream().anyMatch(broker::isSet)
@@ -106,8 +107,8 @@ public final class GroupConfig {
       }
     }
     if (!valid) {
-      // The key and the value deliberately appear twice in the message, as they do in Apache
-      // Kafka's.
+      // The resulting error message names the config key and its value twice. This is deliberate,
+      // to match Apache Kafka's message.
       throw ConfigException.invalid(
           "share.auto.offset.reset",
           reset,

@@ -20,7 +20,8 @@ record GroupConfigBounds(String minKey, int min, String maxKey, int max) {
   static GroupConfigBounds of(String name, Settings broker) {
     int dot = name.indexOf('.') + 1;
     String groupTypePrefix = "group." + name.substring(0, dot);
-    // For keys whose name contains "num.", the names of the min and max keys omit that part.
+    // The names of the min and max config keys omit "num.", as in
+    // group.streams.max.standby.replicas for streams.num.standby.replicas.
     String rest = name.substring(dot).replace("num.", "");
     String minKey = groupTypePrefix + "min." + rest;
     String maxKey = groupTypePrefix + "max." + rest;

@@ -28,7 +28,7 @@ public record HostPort(String host, int port) {
         return new HostPort(host, port);
       }
     } catch (NumberFormatException e) {
-      // The ConfigException below also covers a port that is not a number.
+      // The port is not a number. Fall through to the ConfigException below.
     }
     throw new ConfigException(
         key + ": " + text + " is not a valid address. Use host:port, with a port from 1 to 65535");

@@ -69,7 +69,8 @@ public record KafkaClientSecurityConfig(
               + " is not a security protocol. Use one of "
               + PROTOCOLS);
     }
-    // Clients and brokers share these keys and their types, so the broker's table is used.
+    // Clients and brokers have the same ssl.* and sasl.* config keys, so parse them with the
+    // broker's key definitions.
     Map<String, String> security = new TreeMap<>(entries);
     security.keySet().removeIf(key -> !key.startsWith("ssl.") && !key.startsWith("sasl."));
     ListenerConfigView keys =

@@ -78,8 +78,8 @@ final class KafkaTlsConfigReader {
   }
 
   /**
-   * Returns whether a listener requests no client certificates although the broker-wide key asks
-   * for them.
+   * Returns whether a listener requests no client certificates although the broker-wide {@code
+   * ssl.client.auth} asks for them.
    */
   static boolean ignoresClientAuth(ListenerConfigView keys, TlsSettings tls) {
     return tls.clientCertificates() == ClientCertificates.NONE

@@ -7,57 +7,104 @@ package io.castellan.server.config;
 public enum KeyEffect {
   /** The key works as it does in Apache's server. */
   OBEYED("obeyed"),
-  /** Thread pool and queue sizes, which Castellan derives from the machine. */
+  /**
+   * The key sets a thread pool or queue size. It has no effect, because Castellan derives these
+   * sizes from the machine.
+   */
   SELF_SIZED("Castellan sizes its threads and queues from the machine"),
-  /** Tuning of inter-broker connections and threads. */
+  /**
+   * The key tunes inter-broker connections or threads. It has no effect, because Castellan manages
+   * them itself.
+   */
   CLUSTER("Castellan manages its inter-broker connections itself"),
-  /** Unsupported ZooKeeper ensemble features. */
+  /** The key configures a ZooKeeper ensemble feature that Castellan does not support. */
   ENSEMBLE("this ensemble feature is not supported"),
-  /** The oracle, which lets one of two servers form a quorum and so risks a split brain. */
+  /**
+   * The key configures ZooKeeper's quorum oracle, which lets one of two servers form a quorum
+   * alone. Castellan does not support it, because it risks a split brain.
+   */
   UNSAFE("the oracle is not supported, because both servers could continue alone and lose writes"),
-  /** Behavior that is optional in Apache's server and always enabled in Castellan. */
+  /**
+   * The key controls behavior that is optional in Apache's server and always enabled in Castellan.
+   */
   ALWAYS("this behavior is always enabled"),
-  /** Keys that the {@code server.N} lines override. */
+  /**
+   * The key has no effect, because the server's own {@code server.N} line in zoo.cfg overrides it.
+   */
   SAID_ELSEWHERE("the server's own server.N line decides, as in Apache ZooKeeper"),
-  /** Signed OAUTHBEARER tokens, and tuning of Apache's own TLS and SASL code. */
+  /**
+   * The key configures an unsupported security feature: signed OAUTHBEARER tokens, or tuning of
+   * Apache's own TLS and SASL code.
+   */
   SECURITY("this security feature is not supported"),
-  /** Two-phase commit with an external coordinator (KIP-939). */
+  /**
+   * The key configures two-phase commit with an external coordinator (KIP-939), which Castellan
+   * does not support.
+   */
   TRANSACTIONS("two-phase commit is not supported"),
-  /** Unsupported share group features. */
+  /** The key configures a share group feature that Castellan does not support. */
   GROUP_PROTOCOLS("this share group feature is not supported"),
-  /** Sample windows for throttling moves between log directories. */
+  /**
+   * The key sets the sample windows for throttling replica moves between log directories. Castellan
+   * throttles these moves without sample windows.
+   */
   QUOTAS("moves between log directories are throttled without sample windows"),
-  /** The message format version of log segments. */
+  /**
+   * The key sets the message format version of log segments. It has no effect, because Castellan
+   * stores records in the newest format.
+   */
   FORMAT("records are stored in the newest format and down-converted for older consumers"),
-  /** Tiered storage (KIP-405). */
+  /** The key configures tiered storage (KIP-405), which Castellan does not support. */
   TIERED_STORAGE("tiered storage is not supported"),
-  /** KRaft keys. */
+  /**
+   * The key applies only to KRaft mode. It has no effect, because Castellan keeps its metadata in
+   * ZooKeeper.
+   */
   KRAFT("the key belongs to KRaft, and this broker keeps its metadata in ZooKeeper"),
-  /** Metrics reporters and sample windows. */
+  /**
+   * The key configures metrics reporters or their sample windows, which Castellan does not support.
+   */
   METRICS("metrics reporters and sample windows are not supported"),
-  /** Plugin classes that implement Apache's interfaces. */
+  /**
+   * The key names a plugin class that implements one of Apache's interfaces. Castellan cannot load
+   * such classes.
+   */
   PLUGINS("Apache plugin classes cannot be loaded"),
-  /** Keys for APIs that Castellan does not advertise. */
+  /** The key configures an API that Castellan does not offer to clients. */
   NOT_OFFERED("the feature that it configures is not supported"),
-  /** HTTP/2 in the AdminServer. */
+  /**
+   * The key configures HTTP/2 in ZooKeeper's AdminServer. Castellan's AdminServer supports only
+   * HTTP/1.1.
+   */
   ADMIN_SERVER("the HTTP admin server speaks HTTP/1.1"),
-  /** Apache's log4j and logback configuration. */
+  /**
+   * The key configures Apache's log4j or logback logging. It has no effect, because Castellan sets
+   * up its own logging.
+   */
   LOGGING(
       "logging is set up by Castellan: see LOG_DIR, ZOO_LOG_DIR and -Dlogback.configurationFile"),
-  /** A key with a listener prefix that only works broker-wide. */
+  /**
+   * The key has a listener prefix but can only be set for the whole broker, so it has no effect.
+   */
   NOT_BY_LISTENER("it applies to the whole broker and cannot be set per listener"),
-  /** A {@code sasl.jaas.config} without the required mechanism prefix. */
+  /**
+   * The key is a {@code sasl.jaas.config} without the required mechanism prefix, so it has no
+   * effect.
+   */
   OF_NO_MECHANISM(
       "it must be set per mechanism, as listener.name.<listener>.<mechanism>.sasl.jaas.config"),
-  /** The broker-wide {@code ssl.client.auth} on a SASL_SSL listener (KIP-684). */
+  /**
+   * The key is the broker-wide {@code ssl.client.auth}, which has no effect on a SASL_SSL listener
+   * (KIP-684).
+   */
   NOT_WITH_SASL(
       "SASL_SSL listeners request client certificates only with"
           + " listener.name.<listener>.ssl.client.auth"),
-  /** Keys of the ZooKeeper client library. */
+  /** The key configures the ZooKeeper client library and has no effect on a server. */
   CLIENT("it is a client setting"),
-  /** Keys that tune internals of Apache's server. */
+  /** The key tunes internals that only Apache's server has. */
   STOCK_INTERNALS("it tunes internals that only Apache's server has"),
-  /** Keys that Apache's server no longer reads. */
+  /** The key is obsolete: Apache's server no longer reads it either. */
   IGNORED_BY_STOCK("Apache's server no longer reads it either");
 
   private final String reason;

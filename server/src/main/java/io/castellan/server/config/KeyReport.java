@@ -29,7 +29,7 @@ public record KeyReport(
       String listener = Settings.listenerOf(name);
       ConfigKey key = settings.table().find(plain);
       if (isOutsideTable(name)) {
-        continue; // The authorizer or a config provider reads this key.
+        continue; // Not an unknown key: the authorizer or a config provider reads it.
       }
       if (key == null) {
         unknown.add(settings.diagnostics().unknownKey(name, suggestion(name)));

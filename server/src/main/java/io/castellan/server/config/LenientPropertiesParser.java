@@ -52,7 +52,10 @@ final class LenientPropertiesParser {
   private final int firstLine;
   private final Set<String> extensions = new LinkedHashSet<>();
 
-  /** The first line joined with its continuation lines. */
+  /**
+   * The text of the entry being parsed: its first line joined with any backslash continuation
+   * lines.
+   */
   private final String text;
 
   /** The end position of each joined line in {@link #text}. */
@@ -162,8 +165,8 @@ final class LenientPropertiesParser {
       skipBlanks();
       toHalfWidthAndRecord(text.charAt(position++));
     }
-    // A no-break space after the separator may be the start of a password, so it is skipped only if
-    // the key is also followed by non-ASCII whitespace.
+    // A no-break space after the "=" may be the first character of a password. For a password or
+    // other verbatim value, skip it only if the key is also followed by non-ASCII whitespace.
     boolean nonAsciiAfterKey = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
     if (!syntax.isVerbatim() || (nonAsciiAfterKey && isBlank(text.charAt(keyEnd)))) {
       skipBlanks();
@@ -219,8 +222,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Returns the position that closes the quote at {@link #position} if the quotes enclose a whole
-   * element, otherwise -1.
+   * Returns the index of the closing quote that matches an opening quote at {@link #position}.
+   * Returns -1 unless the quotes enclose the whole value or a whole list element.
    */
   private int closingQuote(boolean list) {
     int kind = OPENING_QUOTES.indexOf(text.charAt(position));
@@ -237,8 +240,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Trims trailing whitespace. Plain ASCII whitespace at the end of the line is kept, as in
-   * Apache's reading, and is trimmed later when the value is parsed.
+   * Trims trailing whitespace from a value. Plain ASCII whitespace at the end of the line is kept,
+   * as Apache's servers keep it, and is trimmed later when the value is converted to its type.
    */
   private void trimEnd(StringBuilder value, boolean beforeComment) {
     int end = value.length();
@@ -253,8 +256,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Replaces full-width punctuation and no-break spaces. In paths, it does so only between list
-   * elements.
+   * Replaces full-width punctuation and no-break spaces with their ASCII equivalents. In a list of
+   * paths, only the characters between the paths are replaced.
    */
   private String normalized(StringBuilder value, ConfigValueSyntax syntax) {
     boolean plain = syntax == ConfigValueSyntax.PLAIN;
@@ -282,7 +285,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Replaces the full-width separators around the type {@code User}, leaving the names unchanged.
+   * In a principal list such as {@code User:a;User:b}, replaces a full-width semicolon before
+   * {@code User} and a full-width colon after it with ASCII. The user names are left unchanged.
    */
   private void normalizePrincipals(StringBuilder value) {
     Matcher type = Pattern.compile("(?:^|[;；])\\s*User[:：]").matcher(value.toString());
@@ -294,7 +298,8 @@ final class LenientPropertiesParser {
   }
 
   private String asApacheReads(String part) {
-    // The charset matters only for lines that are not ASCII.
+    // Apache's servers decode the file as ISO-8859-1, which changes the text only if the entry has
+    // a non-ASCII line.
     for (int i = firstLine; i < firstLine + lineEnds.size(); i++) {
       Line line = lines.get(i);
       if (!isAscii(line.text())) {
@@ -304,7 +309,10 @@ final class LenientPropertiesParser {
     return part;
   }
 
-  /** Returns the number of lines that the text spans up to a position. */
+  /**
+   * Returns how many lines of the file the current entry spans up to the given position in its
+   * joined text.
+   */
   private int linesUpTo(int at) {
     int count = 1;
     while (count < lineEnds.size() && lineEnds.get(count - 1) <= at) {
@@ -358,8 +366,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Records non-ASCII whitespace as an extension, and returns whether the character is ASCII
-   * whitespace.
+   * Returns whether a whitespace character is ASCII. If it is not, records it as non-standard
+   * syntax to warn about.
    */
   private boolean recordIfNonAscii(char blank) {
     if (!isAsciiBlank(blank)) {

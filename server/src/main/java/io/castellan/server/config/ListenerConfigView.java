@@ -43,14 +43,17 @@ public record ListenerConfigView(Settings settings, String listener) {
 
   /**
    * Returns whether a key is a {@code sasl.jaas.config} without a mechanism prefix. As in Apache
-   * Kafka it is ignored; if left over from a client config, it would replace the users in the JAAS
-   * file.
+   * Kafka, such a key is ignored. Otherwise one that was copied from a client config would replace
+   * the users in the JAAS file.
    */
   static boolean isJaasWithoutMechanism(String name) {
     return name.equals(JAAS) || LISTENER_JAAS_KEY.matcher(name).matches();
   }
 
-  /** Returns the prefixed key if it is set, otherwise the plain key, for use in messages. */
+  /**
+   * Returns the config key to name in error messages: the one with this listener's prefix if it is
+   * set, otherwise the unprefixed key.
+   */
   String effectiveKey(String key) {
     String override = prefix() + key;
     return settings.isSet(override) ? override : key;
@@ -82,7 +85,8 @@ public record ListenerConfigView(Settings settings, String listener) {
     return text == null ? "" : text;
   }
 
-  @SuppressWarnings("unchecked") // ValueType.LIST parses to a list of strings
+  // The cast is safe: a LIST value is parsed to a list of strings.
+  @SuppressWarnings("unchecked")
   List<String> list(String key) {
     String text = text(key);
     return text == null ? List.of() : (List<String>) settings.parse(key, text);
@@ -92,7 +96,10 @@ public record ListenerConfigView(Settings settings, String listener) {
     return ((Number) settings.parse(key, textOrEmpty(key))).longValue();
   }
 
-  /** Returns the value for a mechanism, falling back to the listener's and then the broker's. */
+  /**
+   * Returns a key's numeric value for one SASL mechanism of this listener, falling back to the
+   * listener's value and then to the broker-wide value.
+   */
   long number(String mechanism, String key) {
     String override = mechanismOverride(mechanism, key);
     return override == null ? number(key) : ((Number) settings.parse(key, override)).longValue();

@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the literal or the intended reading of a config file applies, so that an existing
- * installation keeps its data directories, broker id and chroot.
+ * Decides whether a config value is used as the operator intended it or literally, as Apache's
+ * servers read it, so that an existing installation keeps its data directories, broker id and
+ * chroot.
  *
  * <p>Apache's servers read a config file literally: a trailing comment becomes part of a directory
- * name, and a key after a byte order mark is not set. If the literal reading already points to
- * data, it stays in effect with a warning. The disk is not examined when the literal and the
- * intended reading agree.
+ * name, and a key after a byte order mark is not set. If the literal value already points to data,
+ * it stays in effect with a warning. The disk is not examined when the literal and the intended
+ * value agree.
  */
 final class LiteralConfigFallbackResolver {
   private static final String DATA_DIR = "dataDir";
@@ -84,8 +85,8 @@ final class LiteralConfigFallbackResolver {
     Map<String, String> literal = resolved(file.literal());
     String key = intended.containsKey(LOG_DIRS) ? LOG_DIRS : LOG_DIR;
     List<Path> dirs = paths(logDirs(intended));
-    // Without zookeeper.connect, no broker can have run on the literal reading, so any data in its
-    // default log directory belongs to another broker.
+    // If Apache Kafka would not see zookeeper.connect in this file, it can never have started with
+    // the file. Any data in the default log directory then belongs to another broker.
     boolean couldStart = literal.containsKey(CONNECT);
     boolean inUse = false;
     for (String name : logDirs(literal)) {
@@ -129,9 +130,10 @@ final class LiteralConfigFallbackResolver {
   }
 
   /**
-   * Returns whether a broker could connect with this string. If not, no broker ever used its
-   * chroot, and a cluster under that chroot is a different one, as with {@code zk:2181 # not
-   * /kafka}. An invalid port prevents startup; a host that does not resolve is skipped.
+   * Returns whether Apache Kafka could connect to ZooKeeper with this {@code zookeeper.connect}
+   * value. An invalid port prevents it from starting, whereas it skips a host that does not
+   * resolve. If it could not connect, as with {@code zk:2181 # not /kafka}, no broker ever used the
+   * value's chroot, and any cluster under that chroot is a different one.
    */
   private static boolean hasUsableServer(String connect) {
     boolean usable = false;
@@ -165,7 +167,8 @@ final class LiteralConfigFallbackResolver {
       return;
     }
     if (literal != null && !literal.equals("-1") && !literal.equals(stored)) {
-      // Neither reading of the broker id matches meta.properties; startup reports that later.
+      // The broker id in meta.properties matches neither the intended id nor the id that Apache
+      // Kafka would read. Startup reports the mismatch later.
       return;
     }
     String key = file.values().containsKey(BROKER_ID) ? BROKER_ID : NODE_ID;
@@ -186,8 +189,8 @@ final class LiteralConfigFallbackResolver {
   }
 
   /**
-   * Returns whether a directory that the file does not name, such as the default one, belongs to
-   * this broker.
+   * Returns whether a log directory that server.properties does not name, such as the default one,
+   * belongs to this broker, judging by the ids in its meta.properties.
    */
   private static boolean belongsToThisBroker(
       Path dir, Map<String, String> literal, List<Path> intended) {
@@ -214,7 +217,10 @@ final class LiteralConfigFallbackResolver {
             + "\" instead, stop the server and move the data there before you edit this line");
   }
 
-  /** Rejects an invalid path, and an ambiguous one unless it is already in use. */
+  /**
+   * Rejects invalid data directory paths. A path that is probably a mistake, such as one with a
+   * backslash, is also rejected unless the directory already exists.
+   */
   private static void checkPaths(
       ConfigFile file, String key, List<String> names, Predicate<Path> holdsData) {
     for (String name : names) {
@@ -243,8 +249,9 @@ final class LiteralConfigFallbackResolver {
   }
 
   /**
-   * Rejects a non-ASCII literal name that the locale cannot encode if such a directory may exist,
-   * because starting without it could hide its data.
+   * Fails if a data directory's name, as Apache's servers read it, has non-ASCII characters that
+   * the current locale cannot encode and a directory of that name may exist. Starting without that
+   * directory could hide its data.
    */
   private static void rejectIfUnencodable(ConfigFile file, String key, String literal) {
     try {
@@ -267,9 +274,9 @@ final class LiteralConfigFallbackResolver {
   }
 
   /**
-   * In an ASCII locale, {@code java.io.File} writes each non-ASCII character of a name as {@code
-   * ?}. Returns that name if Apache ZooKeeper has stored files there and not under the literal
-   * name.
+   * Returns the directory name under which Apache ZooKeeper actually stored its files. In an ASCII
+   * locale, {@code java.io.File} writes each non-ASCII character of a name as {@code ?}. That
+   * variant is returned if it holds ZooKeeper files and the given name does not.
    */
   private static String nameOnDisk(String literal) {
     String ascii = new String(literal.getBytes(US_ASCII), US_ASCII);
@@ -334,7 +341,8 @@ final class LiteralConfigFallbackResolver {
     try {
       return ConfigProviderResolver.resolve(values, System.getenv());
     } catch (ConfigException e) {
-      return values; // The error is reported later, when the effective values are resolved.
+      // An unresolvable config provider reference is reported later in startup.
+      return values;
     }
   }
 

@@ -27,8 +27,8 @@ public record Membership(
   private static final String VERSION = "version";
 
   /**
-   * Extracts the membership from a config file's entries. The version is 0, because it is part of
-   * the file name.
+   * Extracts the ensemble membership from a config file's entries. The result has version 0,
+   * because the version is stored in the file's name and not in its entries.
    *
    * @throws ConfigException with a one-line message that names the key
    */
@@ -157,7 +157,9 @@ public record Membership(
     return new Membership(newVersion, servers, groups, weights);
   }
 
-  /** Returns a server's line, or null if the server is not a member. */
+  /**
+   * Returns the {@code server.N} entry of the server with this id, or null if it is not a member.
+   */
   public @Nullable ServerLine find(long id) {
     for (ServerLine server : servers) {
       if (server.id() == id) {
@@ -179,8 +181,8 @@ public record Membership(
   }
 
   /**
-   * Returns whether a quorum is possible: there is at least one voter, which with groups must have
-   * a positive weight.
+   * Returns whether a quorum is possible: there is at least one voter and, with hierarchical
+   * quorums, at least one voter has a positive weight.
    */
   public boolean canDecide() {
     return voters().stream().anyMatch(id -> groups.isEmpty() || weights.getOrDefault(id, 1L) > 0);

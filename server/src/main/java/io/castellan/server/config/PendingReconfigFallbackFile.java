@@ -25,9 +25,10 @@ public final class PendingReconfigFallbackFile {
   }
 
   /**
-   * Returns the contents of the file.
+   * Returns the text of the fallback file for a proposed ensemble config.
    *
-   * @param inFile the membership in the config files, which a restart would use without this file
+   * @param inFile the membership in the regular config files, which a restart would use without the
+   *     fallback file
    */
   public static String text(Membership inFile, Membership next) {
     return header(inFile) + "\n" + next.fileText(true);
@@ -38,8 +39,8 @@ public final class PendingReconfigFallbackFile {
   }
 
   /**
-   * Returns the newer of the proposals in this file and in the {@code .next} file, or null if there
-   * is none.
+   * Returns the newer of the proposed ensemble configs in the fallback file and in {@code
+   * zoo.cfg.dynamic.next}, or null if there is none.
    */
   static @Nullable Membership latestProposal(ZkDynamicConfigFile.Contents contents, Path dataDir) {
     Membership fallback = read(path(dataDir), contents.membership());

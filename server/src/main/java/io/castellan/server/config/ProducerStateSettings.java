@@ -7,7 +7,10 @@ package io.castellan.server.config;
  * @param expirationCheckMs interval between checks for expired producer ids
  */
 public record ProducerStateSettings(long expirationMs, long expirationCheckMs) {
-  /** Reads the current values. The expiration time can be updated dynamically. */
+  /**
+   * Reads the current producer id expiration config. The expiration time can be updated
+   * dynamically.
+   */
   public static ProducerStateSettings of(Settings settings) {
     return new ProducerStateSettings(
         settings.getLong("producer.id.expiration.ms"),

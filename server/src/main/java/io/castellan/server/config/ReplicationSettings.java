@@ -33,9 +33,9 @@ public record ReplicationSettings(
       "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
   static ReplicationSettings of(Settings settings) {
-    // As in Apache Kafka, replica.fetch.wait.max.ms must not exceed these two limits. Otherwise
-    // fetches would time out, or followers of idle partitions would keep leaving and rejoining the
-    // ISR.
+    // As in Apache Kafka, replica.fetch.wait.max.ms must not exceed the replica socket timeout or
+    // the maximum replica lag time. Otherwise fetches would time out, or followers of idle
+    // partitions would keep leaving and rejoining the ISR.
     checkWait(settings, "replica.socket.timeout.ms");
     checkWait(settings, "replica.lag.time.max.ms");
     checkCompression(settings);

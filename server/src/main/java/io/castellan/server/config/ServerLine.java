@@ -93,7 +93,10 @@ public record ServerLine(
     return text + ";" + bracketed(host) + ":" + client.port();
   }
 
-  /** Returns whether both lines have the same quorum addresses, which learners connect to. */
+  /**
+   * Returns whether this and another {@code server.N} line have the same quorum addresses, which
+   * learners connect to.
+   */
   public boolean leadsWhere(ServerLine other) {
     return quorumAddresses().equals(other.quorumAddresses());
   }

@@ -145,7 +145,8 @@ public final class Settings {
   }
 
   /** Returns the value of a LIST key, or an empty list if it is unset. */
-  @SuppressWarnings("unchecked") // ValueType.LIST parses to a list of strings
+  // The cast is safe: a LIST value is parsed to a list of strings.
+  @SuppressWarnings("unchecked")
   public List<String> getList(String name) {
     Object value = value(name);
     return value == null ? List.of() : (List<String>) value;
@@ -153,8 +154,8 @@ public final class Settings {
 
   private @Nullable Object value(String name) {
     String text = text(name);
-    // No range check: configured values are already validated, and some Apache defaults are outside
-    // their own range.
+    // Parse without checking the key's valid range. Configured values are already validated, and
+    // some of Apache's defaults are outside their own key's range.
     return text == null ? null : table.get(name).type().parse(name, text);
   }
 

@@ -7,7 +7,10 @@ package io.castellan.server.config;
  * @param autoCreateTopics whether missing dead-letter topics are created automatically
  */
 public record ShareGroupDeadLetterSettings(String prefix, boolean autoCreateTopics) {
-  /** Reads the current values. Both keys can be updated dynamically. */
+  /**
+   * Reads the current dead-letter topic config. The name prefix and the auto-create flag can both
+   * be updated dynamically.
+   */
   public static ShareGroupDeadLetterSettings of(Settings settings) {
     return new ShareGroupDeadLetterSettings(
         settings.getText("errors.deadletterqueue.topic.name.prefix"),

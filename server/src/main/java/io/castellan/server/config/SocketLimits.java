@@ -83,10 +83,10 @@ public record SocketLimits(
   }
 
   /**
-   * Returns a size only if the operator set it. Apache Kafka's default 100 KiB buffers cost a fast
-   * consumer many more system calls than OS auto-tuning does. Its default backlog of 50 overflows
-   * when many clients connect at once, as after a restart, and the dropped clients retry only after
-   * a second.
+   * Returns a socket buffer or backlog size if the operator set it, otherwise -1 for the OS
+   * default. Apache Kafka's default 100 KiB buffers cost a fast consumer many more system calls
+   * than OS auto-tuning does. Its default backlog of 50 overflows when many clients connect at
+   * once, as after a restart, and the dropped clients retry only after a second.
    */
   private static int configuredOrOsDefault(Settings settings, String key) {
     return settings.isSet(key) ? settings.getInt(key) : -1;

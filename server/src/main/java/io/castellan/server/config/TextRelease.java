@@ -10,13 +10,16 @@ import java.util.Set;
  */
 public enum TextRelease {
   /**
-   * Integer latencies and a 16-line mntr. Without a whitelist, all commands except wchp and wchc
-   * are allowed.
+   * The output of ZooKeeper 3.4: latencies are integers and {@code mntr} prints 16 lines. Without a
+   * whitelist, all commands except wchp and wchc are allowed.
    */
   R3_4("3.4", "3.4.14", Set.of("dirs", "hash")),
-  /** Like 3.4, but adds directory sizes and lists connections in dump. */
+  /**
+   * The output of ZooKeeper 3.5, which adds data directory sizes to that of 3.4 and lists
+   * connections in the {@code dump} command.
+   */
   R3_5("3.5", "3.5.10", Set.of("hash")),
-  /** The full output of 3.6 and later. */
+  /** The full four-letter word output of ZooKeeper 3.6 and later. */
   R3_9("3.9", "3.9.6", Set.of());
 
   private final String releaseLine;
@@ -41,7 +44,7 @@ public enum TextRelease {
     return compareTo(other) >= 0;
   }
 
-  /** Returns whether this release has the command. */
+  /** Returns whether this ZooKeeper release has the given four-letter word command. */
   public boolean knows(String word) {
     return !unknownWords.contains(word);
   }

@@ -74,8 +74,9 @@ public record TlsSettings(
    */
   public record Names(boolean ofServers, boolean ofClients, boolean lookedUp, NameRules rules) {
     /**
-     * Uses the JDK's rules, or ZooKeeper's if reverse lookups are enabled, which the JDK does not
-     * support.
+     * Creates a hostname verification config that uses the JDK's matching rules. If reverse DNS
+     * lookups are enabled, it uses ZooKeeper's rules instead, because the JDK does not support
+     * them.
      */
     public Names(boolean ofServers, boolean ofClients, boolean lookedUp) {
       this(ofServers, ofClients, lookedUp, lookedUp ? NameRules.ZOOKEEPER_LENIENT : NameRules.JDK);
@@ -87,13 +88,15 @@ public record TlsSettings(
     /** The JDK's HTTPS check, as in Apache Kafka and in Apache ZooKeeper's FIPS mode. */
     JDK,
     /**
-     * Apache ZooKeeper's own check: a host name also matches through its address, and the common
-     * name counts only in a certificate without DNS and IP alternative names.
+     * Apache ZooKeeper's own hostname verification. A certificate may match either the host name or
+     * its IP address. The common name is checked only if the certificate has no DNS or IP subject
+     * alternative names.
      */
     ZOOKEEPER,
     /**
-     * As {@link #ZOOKEEPER}, but only DNS alternative names hide the common name, as in the JDK.
-     * This accepts what either ZooKeeper 3.8 or 3.9 accepts by default.
+     * Like {@link #ZOOKEEPER}, but the common name is ignored only if the certificate has DNS
+     * subject alternative names, as in the JDK. This accepts every certificate that ZooKeeper 3.8
+     * or 3.9 accepts by default.
      */
     ZOOKEEPER_LENIENT
   }

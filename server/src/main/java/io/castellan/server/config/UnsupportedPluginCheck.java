@@ -10,7 +10,10 @@ import java.util.TreeMap;
  * the broker refuses to start.
  */
 public final class UnsupportedPluginCheck {
-  /** The consequence of ignoring each key, for the error message. */
+  /**
+   * Maps each plugin config key to what would happen if its class were ignored, for use in the
+   * error message.
+   */
   private static final Map<String, String> CONSEQUENCE_BY_KEY =
       new TreeMap<>(
           Map.of(
@@ -28,7 +31,8 @@ public final class UnsupportedPluginCheck {
   private UnsupportedPluginCheck() {}
 
   /**
-   * Fails if the config names such a class, for the whole broker or for one listener.
+   * Fails if the config names a custom policy, quota callback or principal builder class, for the
+   * whole broker or for one listener.
    *
    * @throws ConfigException with a one-line message that states the consequence of ignoring the
    *     class

@@ -13,7 +13,10 @@ final class UnsupportedSaslConfigCheck {
   private static final String OAUTHBEARER = "OAUTHBEARER";
   private static final String APACHE = "org.apache.kafka.common.security.";
 
-  /** Apache Kafka's default handlers, whose behavior is built in. */
+  /**
+   * Apache Kafka's default SASL callback handler class for each mechanism. Castellan has their
+   * behavior built in.
+   */
   private static final Map<String, String> DEFAULT_HANDLERS =
       Map.of(
           "PLAIN", APACHE + "plain.internals.PlainServerCallbackHandler",
@@ -24,7 +27,7 @@ final class UnsupportedSaslConfigCheck {
               APACHE
                   + "oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler");
 
-  /** Keys that only make sense if tokens are signed and verified (KIP-768). */
+  /** Config keys that only make sense if OAUTHBEARER tokens are signed and verified (KIP-768). */
   private static final List<String> SIGNED_TOKEN_KEYS =
       List.of(
           HANDLER,

@@ -31,8 +31,8 @@ public final class ZkDynamicConfigFile {
    */
   public record Contents(Membership membership, @Nullable Membership proposed) {
     /**
-     * Returns whether the current or the proposed config has the same servers, ignoring the
-     * version.
+     * Returns whether the given membership equals the current or the proposed ensemble config,
+     * ignoring the config version.
      */
     public boolean contains(Membership other) {
       return membership.isLike(other) || (proposed != null && proposed.isLike(other));
@@ -85,8 +85,8 @@ public final class ZkDynamicConfigFile {
     kept.addAll(text.lines().subList(next, text.lines().size()));
     if (!kept.isEmpty() && kept.get(kept.size() - 1).text().endsWith("\\")) {
       kept.add(
-          // An empty line ends the backslash continuation, so that the new key starts its own
-          // entry.
+          // The file ends with a backslash continuation. Add an empty line so that the appended
+          // dynamicConfigFile key does not become part of the previous value.
           new ConfigFileCharsetDecoder.Line("", StandardCharsets.UTF_8));
     }
     kept.add(
@@ -95,7 +95,10 @@ public final class ZkDynamicConfigFile {
     return text.encode(kept);
   }
 
-  /** Escapes a path to ASCII, which every reader decodes the same way. */
+  /**
+   * Writes a path with non-ASCII characters as Unicode escapes, so that it is read the same way in
+   * any charset.
+   */
   private static String escaped(Path file) {
     StringBuilder escaped = new StringBuilder();
     String name = file.toString().replace(file.getFileSystem().getSeparator(), "/");
@@ -169,7 +172,8 @@ public final class ZkDynamicConfigFile {
     try {
       return Long.parseLong(name.substring(name.lastIndexOf('.') + 1), 16);
     } catch (NumberFormatException e) {
-      // The name of a dynamic file that an operator created has no version suffix.
+      // A dynamic config file that an operator created by hand has no version suffix in its name,
+      // so its version is 0.
       return 0;
     }
   }

@@ -60,7 +60,7 @@ final class ZooCfgSystemPropertyMerger {
 
   private void addLine(String name, String value) {
     if (name.startsWith("server.") || name.startsWith("group.") || name.startsWith("weight.")) {
-      return; // Membership parses these keys.
+      return; // The Membership class parses the server, group and weight keys.
     }
     if (COMMAND_LINE_ONLY.contains(name)) {
       unknown.add(
@@ -99,7 +99,10 @@ final class ZooCfgSystemPropertyMerger {
     }
   }
 
-  /** Handles keys that contain a number or name chosen by the operator, and unknown keys. */
+  /**
+   * Handles a zoo.cfg key that is not in the key table: either one with an operator-chosen suffix,
+   * such as {@code authProvider.1}, or an unknown key.
+   */
   private void addPatternKey(String name, String asWritten, String value) {
     if (name.startsWith("authProvider.") || name.startsWith("superUser.")) {
       values.putIfAbsent(PREFIX + name, value);

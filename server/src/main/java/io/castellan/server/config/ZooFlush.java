@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxCount the batch size at which the fsync is no longer delayed
  */
 public record ZooFlush(long delayMs, long pollMs, int maxCount) {
-  /** Apache ZooKeeper's defaults. */
+  /** Apache ZooKeeper's default group commit config. */
   public static final ZooFlush STOCK = new ZooFlush(0, 0, 1000);
 
   private static final int POLLS_PER_DELAY = 3;

@@ -21,7 +21,8 @@ public record ZooLimits(
     int sessionlessTimeoutMs,
     ZooThrottle throttle) {
   // A transaction can be larger than its request (ZOOKEEPER-1513). By default Apache ZooKeeper
-  // allows it another jute.maxbuffer bytes, and never fewer than this minimum.
+  // allows it to be larger by jute.maxbuffer bytes. This constant is the smallest allowance,
+  // whatever the config says.
   private static final int MIN_EXTRA_BYTES = 1024;
 
   static ZooLimits of(Settings settings) {

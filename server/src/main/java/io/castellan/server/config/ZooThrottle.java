@@ -63,7 +63,7 @@ public record ZooThrottle(Connections connections, Requests requests, Large larg
       boolean checksConnection,
       boolean checksLatency,
       int maxWaitMs) {
-    /** No limit. */
+    /** No limit on the number of requests in flight. */
     public static final Requests NONE = new Requests(0, true, true, false, 0);
   }
 
@@ -74,7 +74,7 @@ public record ZooThrottle(Connections connections, Requests requests, Large larg
    * @param maxBytes the maximum total size of large requests in flight
    */
   public record Large(int fromBytes, int maxBytes) {
-    /** No limit. */
+    /** No limit on the total size of large requests in flight. */
     public static final Large NONE = new Large(-1, 100 << 20);
 
     /** Returns whether a request of this size counts as large. */

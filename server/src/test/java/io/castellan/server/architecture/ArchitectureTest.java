@@ -180,7 +180,10 @@ class ArchitectureTest {
             "org.mapdb.DB store;"));
   }
 
-  /** The core packages are pure state machines, which makes the seeded simulations repeatable. */
+  /**
+   * Returns the rules that keep the core packages, such as Zab and the controller logic, pure state
+   * machines. This makes simulation tests repeatable from a random seed.
+   */
   private static List<Rule> coreRules() {
     DescribedPredicate<JavaClass> cores =
         in(
@@ -242,7 +245,10 @@ class ArchitectureTest {
             "long now = System.nanoTime();"));
   }
 
-  /** Every mutable object belongs to one lane or event loop, and only those have threads. */
+  /**
+   * Returns the rules for thread use. Every mutable object belongs to one lane or event loop, and
+   * only lanes and event loops may create threads.
+   */
   private static List<Rule> threadRules() {
     // The Castellan class is exempt because it registers the JVM's shutdown hook, which has to be a
     // Thread.
@@ -295,7 +301,10 @@ class ArchitectureTest {
     return List.of(new Example(from, ROOT + to + ".Example used;"), new Example(to, ""));
   }
 
-  /** Matches these packages below {@code io.castellan} and their subpackages, which must exist. */
+  /**
+   * Returns a predicate that matches classes in the given packages, named relative to {@code
+   * io.castellan}, and in their subpackages. Fails if one of the packages does not exist.
+   */
   private static DescribedPredicate<JavaClass> in(String... packages) {
     List<String> patterns = Stream.of(packages).map(name -> ROOT + name + "..").toList();
     for (String pattern : patterns) {

@@ -55,7 +55,7 @@ class SourceTreeHygieneTest {
   }
 
   @Test
-  void hasNoLeftoverMarkersDisabledTestsOrSleeps() {
+  void sourcesContainNoTodoCommentsDisabledTestsOrSleepCalls() {
     Pattern leftover =
         Pattern.compile(
             "\\b(TO" + "DO|FIX" + "ME|XX" + "X)\\b|@Dis" + "abled|Thread\\.sl" + "eep\\(");
@@ -111,7 +111,7 @@ class SourceTreeHygieneTest {
   }
 
   @Test
-  void scanFindsSourceFilesAndScripts() {
+  void fileScanIncludesJavaSourcesAndShellScripts() {
     assertTrue(files().stream().anyMatch(file -> file.endsWith("SourceTreeHygieneTest.java")));
     assertTrue(files().stream().anyMatch(file -> file.endsWith("bin/castellan")));
   }

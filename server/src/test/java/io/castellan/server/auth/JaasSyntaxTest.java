@@ -36,7 +36,7 @@ class JaasSyntaxTest {
   @TempDir Path dir;
 
   @Test
-  void syntaxVariantsYieldSameOptionsAsStandardFile() throws IOException {
+  void nonStandardSyntaxYieldsSameOptionsAsStandardJaasFile() throws IOException {
     JaasParser parser = JaasParser.ofFile(ConfigFileCharsetDecoder.of(CLEAN.getBytes(UTF_8)));
     parser.sections();
     assertEquals(
@@ -77,7 +77,7 @@ class JaasSyntaxTest {
   }
 
   @Test
-  void inlineValueAcceptsCommentsAndQuotes() {
+  void saslJaasConfigValueMayContainCommentsAndEnclosingQuotes() {
     for (String text :
         List.of(
             "a.M required user_à=\"p #w\u00a0\"; # the users",

@@ -48,7 +48,8 @@ class KerberosNameTest {
   }
 
   /**
-   * As in Apache Kafka, a result that is not a simple name is rejected without trying later rules.
+   * As in Apache Kafka, if a rule produces a name that still contains a host or realm, the
+   * principal is rejected without trying later rules.
    */
   @Test
   void rejectsShortNameContainingRealmOrHost() {

@@ -62,7 +62,7 @@ class ScramSaslMechanismTest {
   }
 
   @Test
-  void authenticatesCastellanScramLogin() throws SaslException {
+  void authenticatesCastellanScramClient() throws SaslException {
     for (ScramHash hash : ScramHash.values()) {
       SaslClientLogin.ClientExchange client =
           new ScramClientLogin(hash, "al,i=ce", "secret").newExchange("host");

@@ -20,13 +20,13 @@ public final class ConsumerGroupMemberMetadataRecord {
   public record Key(String groupId, String memberId) {}
 
   /**
-   * The record value.
+   * The value of the record that stores a consumer group member's metadata.
    *
    * @param subscribedTopicRegex the subscription regex; null or empty if there is none
    * @param rebalanceTimeoutMs the rebalance timeout, or -1 if unknown
    * @param serverAssignor the member's preferred assignor, or null for any
    * @param classicMemberMetadata null for a member that uses the consumer protocol. The null is
-   *     written explicitly, because the default in Apache Kafka's classes is a struct with no
+   *     written explicitly, because Apache Kafka reads an omitted field as a struct with no
    *     protocols
    */
   @Versions(last = 0, flexibleSince = 0)

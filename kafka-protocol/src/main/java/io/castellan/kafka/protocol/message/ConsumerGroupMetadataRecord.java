@@ -16,7 +16,7 @@ public final class ConsumerGroupMetadataRecord {
   public record Key(String groupId) {}
 
   /**
-   * The record value.
+   * The value of the record that stores a consumer group's epoch.
    *
    * @param epoch the group epoch, bumped whenever members, subscriptions or topics change
    * @param metadataHash a hash of the subscribed topics' metadata (since Kafka 4.1), or 0 if

@@ -16,7 +16,7 @@ public final class ConsumerGroupRegularExpressionRecord {
   public record Key(String groupId, String regularExpression) {}
 
   /**
-   * The record value.
+   * The value of the record that stores the topics that a subscription regex resolved to.
    *
    * @param version the version of the cluster metadata that the regex was resolved against
    * @param timestamp the time of the resolution, in milliseconds

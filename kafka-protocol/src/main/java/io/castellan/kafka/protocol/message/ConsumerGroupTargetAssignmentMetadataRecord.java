@@ -18,7 +18,7 @@ public final class ConsumerGroupTargetAssignmentMetadataRecord {
   public record Key(String groupId) {}
 
   /**
-   * The record value.
+   * The value of the record that stores the epoch of a consumer group's target assignment.
    *
    * @param assignmentTimestamp the time at which the assignment was computed, in milliseconds
    *     (since Kafka 4.3), or 0 if unknown

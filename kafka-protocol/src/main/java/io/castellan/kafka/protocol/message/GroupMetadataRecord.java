@@ -21,7 +21,7 @@ public final class GroupMetadataRecord {
   public record Key(String group) {}
 
   /**
-   * The record value.
+   * The value of the record that stores a classic group and its members.
    *
    * @param protocolType "consumer" for consumer groups; empty for a group that only stores offsets
    * @param protocol the assignment strategy, or null if the group is empty

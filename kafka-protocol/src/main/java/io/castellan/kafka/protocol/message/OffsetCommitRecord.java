@@ -23,7 +23,7 @@ public final class OffsetCommitRecord {
   public record Key(String group, String topic, int partition) {}
 
   /**
-   * The record value.
+   * The value of the record that stores a committed offset.
    *
    * @param offset the next offset to consume
    * @param leaderEpoch the leader epoch of the last consumed record, or -1 if unknown

@@ -15,11 +15,17 @@ import org.jspecify.annotations.Nullable;
 public final class ShareGroupRecord {
   private ShareGroupRecord() {}
 
-  /** The key of the per-group records: types 11, 12 and 15. */
+  /**
+   * The key of the records that store a share group's epoch (record type 11), its target assignment
+   * epoch (12) and the list of its partitions that have share state (15).
+   */
   @Versions(first = 11, last = 15)
   public record GroupKey(String groupId) {}
 
-  /** The key of the per-member records: types 10, 13 and 14. */
+  /**
+   * The key of the records that store a share group member's metadata (record type 10), target
+   * assignment (13) and current assignment (14).
+   */
   @Versions(first = 10, last = 14)
   public record MemberKey(String groupId, String memberId) {}
 

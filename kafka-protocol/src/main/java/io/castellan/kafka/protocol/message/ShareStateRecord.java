@@ -14,7 +14,7 @@ import java.util.List;
 public final class ShareStateRecord {
   private ShareStateRecord() {}
 
-  /** The key of both snapshot and update records. */
+  /** The key of a share-partition's snapshot and update records in {@code __share_group_state}. */
   @Versions(last = 0)
   public record Key(String groupId, Uuid topicId, int partition) {}
 

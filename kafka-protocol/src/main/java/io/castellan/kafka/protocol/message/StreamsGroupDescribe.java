@@ -128,10 +128,10 @@ public final class StreamsGroupDescribe {
         List<TopicInfo> stateChangelogTopics,
         List<TopicInfo> repartitionSourceTopics) {}
 
-    /** A host and port. */
+    /** The host and port at which a streams group member serves interactive queries. */
     public record Endpoint(String host, @Uint16 int port) {}
 
-    /** A key-value pair. */
+    /** A key-value pair, such as a client tag or a topic config entry. */
     public record KeyValue(String key, String value) {}
 
     /**

@@ -70,10 +70,10 @@ public final class StreamsGroupHeartbeat {
      */
     public record TaskIds(String subtopologyId, List<Integer> partitions) {}
 
-    /** A host and port. */
+    /** The host and port at which a streams group member serves interactive queries. */
     public record Endpoint(String host, @Uint16 int port) {}
 
-    /** A key-value pair. */
+    /** A key-value pair, such as a client tag or a topic config entry. */
     public record KeyValue(String key, String value) {}
 
     /**
@@ -112,8 +112,9 @@ public final class StreamsGroupHeartbeat {
         String name, int partitions, short replicationFactor, List<KeyValue> topicConfigs) {}
 
     /**
-     * A set of topics that must be co-partitioned (have equal partition counts). Each value is an
-     * index into the subtopology's list of the same name.
+     * A set of topics that must be co-partitioned (have equal partition counts). Topics are given
+     * by index: for example, each element of {@code sourceTopics} is an index into the
+     * subtopology's {@code sourceTopics} list.
      */
     public record CopartitionGroup(
         List<Short> sourceTopics,
@@ -191,7 +192,7 @@ public final class StreamsGroupHeartbeat {
         List<TopicPartition> activePartitions,
         List<TopicPartition> standbyPartitions) {}
 
-    /** A host and port. */
+    /** The host and port at which a streams group member serves interactive queries. */
     public record Endpoint(String host, @Uint16 int port) {}
 
     /**

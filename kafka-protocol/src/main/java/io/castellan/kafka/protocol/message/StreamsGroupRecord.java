@@ -17,11 +17,17 @@ import org.jspecify.annotations.Nullable;
 public final class StreamsGroupRecord {
   private StreamsGroupRecord() {}
 
-  /** The key of the per-group records: types 17, 20 and 23. */
+  /**
+   * The key of the records that store a streams group's metadata (record type 17), target
+   * assignment epoch (20) and topology (23).
+   */
   @Versions(first = 17, last = 23)
   public record GroupKey(String groupId) {}
 
-  /** The key of the per-member records: types 19, 21 and 22. */
+  /**
+   * The key of the records that store a streams group member's metadata (record type 19), target
+   * assignment (21) and current assignment (22).
+   */
   @Versions(first = 19, last = 22)
   public record MemberKey(String groupId, String memberId) {}
 
@@ -69,25 +75,31 @@ public final class StreamsGroupRecord {
       List<KeyValue> clientTags) {}
 
   /**
-   * The group epoch for which the target assignment was computed: record type 20.
+   * The value of the {@code __consumer_offsets} record (type 20) that stores the group epoch for
+   * which a streams group's target assignment was computed.
    *
    * @param assignmentTimestamp the time at which the assignment was computed, in milliseconds
    */
   @Versions(last = 0, flexibleSince = 0)
   public record TargetMetadata(int assignmentEpoch, @Tag(0) @Ignorable long assignmentTimestamp) {}
 
-  /** A member's target assignment: record type 21. */
+  /**
+   * The value of the {@code __consumer_offsets} record (type 21) that stores a streams group
+   * member's target assignment.
+   */
   @Versions(last = 0, flexibleSince = 0)
   public record TargetMember(
       List<TaskIds> activeTasks, List<TaskIds> standbyTasks, List<TaskIds> warmupTasks) {}
 
   /**
-   * A member's current assignment: record type 22.
+   * The value of the {@code __consumer_offsets} record (type 22) that stores a streams group
+   * member's current assignment.
    *
    * @param memberEpoch the epoch expected in the member's next heartbeat
    * @param previousMemberEpoch the previous epoch, also accepted in case the last heartbeat
    *     response was lost
-   * @param state 0 stable, 1 has tasks to revoke, 2 is waiting for other members to release tasks
+   * @param state 0 if the member is stable, 1 if it has tasks to revoke, 2 if it is waiting for
+   *     other members to release tasks
    */
   @Versions(last = 0, flexibleSince = 0)
   public record CurrentMember(
@@ -101,14 +113,17 @@ public final class StreamsGroupRecord {
       List<HeldTaskIds> standbyTasksPendingRevocation,
       List<HeldTaskIds> warmupTasksPendingRevocation) {}
 
-  /** The topology of the Kafka Streams application: record type 23. */
+  /**
+   * The value of the {@code __consumer_offsets} record (type 23) that stores the topology of a
+   * Kafka Streams application.
+   */
   @Versions(last = 0, flexibleSince = 0)
   public record Topology(int epoch, List<Subtopology> subtopologies) {}
 
-  /** A host and port. */
+  /** The host and port at which a streams group member serves interactive queries. */
   public record Endpoint(String host, @Uint16 int port) {}
 
-  /** A key-value pair. */
+  /** A key-value pair, such as a client tag or a config entry. */
   public record KeyValue(String key, String value) {}
 
   /** The tasks of one subtopology, identified by partition. */
@@ -153,8 +168,9 @@ public final class StreamsGroupRecord {
       String name, int partitions, short replicationFactor, List<KeyValue> topicConfigs) {}
 
   /**
-   * A set of topics that must be co-partitioned (have equal partition counts). Each value is an
-   * index into the subtopology's list of the same name.
+   * A set of topics that must be co-partitioned (have equal partition counts). Topics are given by
+   * index: for example, each element of {@code sourceTopics} is an index into the subtopology's
+   * {@code sourceTopics} list.
    */
   public record CopartitionGroup(
       List<Short> sourceTopics,

@@ -19,7 +19,7 @@ public final class TransactionLogRecord {
   public record Key(String transactionalId) {}
 
   /**
-   * The record value.
+   * The value of the record that stores a transactional id's state.
    *
    * @param previousProducerId the previous producer id, which a client may still use, or -1
    * @param nextProducerId the producer id to use after the transaction completes, or -1

@@ -141,7 +141,8 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
   private void releaseAll() {
     closed = true;
     if (stream != null && !awaitingPart) {
-      // If a part is still awaited, onPart releases the stream when that part arrives.
+      // A stream must not be released while a requested part is outstanding. In that case, onPart
+      // releases the stream when the part arrives.
       stream.release();
     }
     stream = null;

@@ -22,8 +22,8 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   private static final int LENGTH_BYTES = 4;
 
   /**
-   * The initial buffer capacity for a partial frame, unless the frame is shorter or more bytes have
-   * already arrived.
+   * The initial capacity of the buffer for a partially received frame. The buffer is smaller if the
+   * whole frame needs less, and larger if many bytes have already arrived.
    */
   private static final int INITIAL_CAPACITY = 512;
 

@@ -35,7 +35,10 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
     this.readsFiles = readsFiles;
   }
 
-  /** Writes a single-buffer frame directly, which avoids a list of parts for most responses. */
+  /**
+   * Writes a frame that consists of one buffer, as most responses do, directly to the channel
+   * without building a list of its parts.
+   */
   @Override
   public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise)
       throws Exception {
@@ -54,8 +57,8 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
       out.replaceAll(part -> part instanceof Streamable records ? records.stream() : part);
     }
     if (!streamWriterAdded && hasStream(out)) {
-      // Added lazily, because only old consumers, consumers catching up on a backlog and TLS
-      // connections need a stream writer.
+      // Add the handler that sends record streams only on first use. Only old consumers, consumers
+      // catching up on a backlog and TLS connections need it.
       streamWriterAdded = true;
       ctx.pipeline().addBefore(ctx.name(), null, new ChunkedRecordsResponseWriter());
     }

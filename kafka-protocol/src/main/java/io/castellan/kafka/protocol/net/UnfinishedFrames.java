@@ -20,7 +20,10 @@ public final class UnfinishedFrames {
   private final AtomicLong bytes = new AtomicLong();
   private final Set<KafkaFrameDecoder> decoders = ConcurrentHashMap.newKeySet();
 
-  /** Whether a connection has been selected for closing and its limit check has not run yet. */
+  /**
+   * True from the time that a connection is selected for closing, because it holds the most memory,
+   * until its event loop has checked the memory limit again.
+   */
   private final AtomicBoolean checkPending = new AtomicBoolean();
 
   /**

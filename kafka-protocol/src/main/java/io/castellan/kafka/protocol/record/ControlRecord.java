@@ -28,8 +28,8 @@ public record ControlRecord(Type type, int coordinatorEpoch) {
   private static final int VALUE_BYTES = 6;
 
   /**
-   * The maximum size in bytes of a control record that is read, far above the size of any valid
-   * one.
+   * The size limit, in bytes, when reading a control record. It is far above the size of any valid
+   * control record.
    */
   private static final int MAX_RECORD_BYTES = 1 << 20;
 

@@ -28,8 +28,9 @@ public final class Expansion {
   /**
    * Returns the maximum decompressed size, in bytes, of a record that is read to serve a request.
    *
-   * @param storedBytes the stored size of the record's batch; a record no larger than its batch is
-   *     not a decompression bomb
+   * @param storedBytes the size of the record's batch in the log. The limit is raised to this size,
+   *     up to {@link #MAX_BYTES}, because a record no larger than its stored batch is not a
+   *     decompression bomb
    */
   public static int maxForRequest(int storedBytes) {
     return Math.max(MAX_REQUEST_BYTES, Math.min(storedBytes, MAX_BYTES));

@@ -7,7 +7,9 @@ package io.castellan.kafka.protocol.record;
 public final class InvalidRecordException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** Determines the error code that a producer receives for the invalid data. */
+  /**
+   * The kind of invalid record data, which determines the error code that the producer receives.
+   */
   public enum Kind {
     /**
      * The data is corrupt, for example an impossible size or a checksum mismatch. Maps to {@code

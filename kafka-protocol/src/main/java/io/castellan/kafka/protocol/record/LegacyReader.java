@@ -229,7 +229,8 @@ public final class LegacyReader implements Closeable {
         return false;
       }
     } catch (IOException | RuntimeException e) {
-      // Codecs report corrupt data with various exception types, which are all handled alike.
+      // Compression libraries report corrupt data with various exception types, so treat any of
+      // them as a decompression failure.
       throw decompressionFailure(e);
     }
     message.wrap(window, 0);

@@ -102,7 +102,8 @@ public final class Record {
     if (headerCount == 0) {
       return List.of();
     }
-    // The reader has already validated the header count and lengths.
+    // RecordReader has already validated the header count and lengths, so they are safe to use as
+    // allocation sizes.
     List<RecordHeader> headers = new ArrayList<>(headerCount);
     ByteBuf in = window.duplicate().readerIndex(headersIndex);
     try {

@@ -77,7 +77,9 @@ public final class RecordBatchBuilder {
     return this;
   }
 
-  /** Sets the producer state for an idempotent or transactional batch. */
+  /**
+   * Sets the producer id, producer epoch and base sequence of an idempotent or transactional batch.
+   */
   public RecordBatchBuilder producer(
       long id, short epoch, int firstSequence, boolean transactional) {
     producerId = id;
@@ -143,7 +145,10 @@ public final class RecordBatchBuilder {
     return this;
   }
 
-  /** Copies the key, value, headers and timestamp of another batch's record to the next offset. */
+  /**
+   * Appends a copy of another batch's record (key, value, headers and timestamp) at this batch's
+   * next offset.
+   */
   public RecordBatchBuilder append(Record record) {
     return append(record, lastOffsetDelta + 1);
   }

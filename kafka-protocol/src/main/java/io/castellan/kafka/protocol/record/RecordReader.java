@@ -43,8 +43,8 @@ public final class RecordReader implements Closeable {
   private static final int WINDOW_BYTES = 16 * 1024;
 
   /**
-   * The maximum decompressed size of a batch, equal to the largest record that Apache Kafka can
-   * hold. It bounds the CPU time that a decompression bomb can consume.
+   * The maximum decompressed size of a batch. It equals the size of the largest record that Apache
+   * Kafka can hold in memory, and bounds the CPU time that a decompression bomb can consume.
    */
   static final long MAX_BODY_BYTES = Integer.MAX_VALUE - 8;
 
@@ -78,7 +78,8 @@ public final class RecordReader implements Closeable {
   }
 
   /**
-   * Sets the maximum decompressed size of a record in a compressed batch, for either {@link Depth}.
+   * Sets the maximum decompressed size of a record in a compressed batch. The limit applies at
+   * every {@link Depth}, even if the reader skips keys and values.
    */
   public RecordReader maxExpandedBytes(int bytes) {
     maxExpandedBytes = bytes;
@@ -218,7 +219,8 @@ public final class RecordReader implements Closeable {
     record.valueIndex = position;
     skip(record.valueSize);
     int headerCount = readVarint("header count");
-    // Each header takes at least two bytes.
+    // Each record header takes at least two bytes, so the record's remaining bytes limit the header
+    // count.
     if (headerCount < 0 || headerCount > recordBytesLeft / 2) {
       throw invalid(
           "Invalid header count: " + headerCount + " (expected: 0 to " + recordBytesLeft / 2 + ")");
@@ -328,7 +330,8 @@ public final class RecordReader implements Closeable {
         }
       }
     } catch (IOException | RuntimeException e) {
-      // Codecs report corrupt data with various exception types, which are all handled alike.
+      // Compression libraries report corrupt data with various exception types, so treat any of
+      // them as a decompression failure.
       throw decompressionFailure(e);
     }
     return true;

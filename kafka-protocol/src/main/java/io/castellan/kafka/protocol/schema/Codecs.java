@@ -49,7 +49,8 @@ public final class Codecs {
    * @param type a record annotated with {@link Api} or {@link Versions}
    * @throws IllegalArgumentException if the message has no such version
    */
-  // The cast is safe: each array contains only codecs for the type that it is keyed by.
+  // The cast is safe, because the cache stores under each message type only the codecs for that
+  // type.
   @SuppressWarnings("unchecked")
   public <T extends Record> Codec<T> of(Class<T> type, int version) {
     @Nullable Codec<?>[] versions = byType.get(type);
@@ -65,8 +66,8 @@ public final class Codecs {
         compiler == null
             ? interpreted
             : new LazilyCompiledMessageCodec<>(type, interpreted, compiler, hotAfter);
-    // The array is copy-on-write, so readers never see a partial update. Two threads may build the
-    // same codec, which is harmless.
+    // The array of codecs by version is copy-on-write, so readers never see a partial update. Two
+    // threads may build the same codec, which is harmless.
     byType.merge(
         type,
         withVersion(built, version, new Codec<?>[0]),

@@ -31,8 +31,8 @@ final class CompiledMessageCodecHelpers {
   }
 
   /**
-   * Reads an int32 array. This specializes {@link #readList} for the replica and partition lists
-   * that dominate large responses.
+   * Reads an array of int32 values. This is a specialized form of {@link #readList} for the replica
+   * and partition lists that dominate large responses.
    */
   static @Nullable List<Object> readInts(boolean compact, WireReader in) {
     int count = in.readIntArrayLength(compact);
@@ -65,8 +65,9 @@ final class CompiledMessageCodecHelpers {
   }
 
   /**
-   * Reads the tagged fields and returns an array indexed by component, in which only the tagged
-   * fields are meaningful. The result may be the shared defaults array and must not be modified.
+   * Reads a struct's tagged fields into an array with one element per record component. Only the
+   * elements of tagged fields are meaningful. The result may be the shared {@code defaults} array,
+   * so it must not be modified.
    */
   static @Nullable Object[] readTags(
       MessageSchema schema, @Nullable Object[] defaults, WireReader in) {

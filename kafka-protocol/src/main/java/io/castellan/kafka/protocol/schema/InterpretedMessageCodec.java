@@ -228,7 +228,8 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
         schema + ": " + field.name() + ": null value in a non-nullable field");
   }
 
-  // writeField has already rejected null for a non-nullable field.
+  // The null check warning is suppressed because the caller, writeField, has already rejected null
+  // values for non-nullable fields.
   @SuppressWarnings("NullAway")
   private static void writeValue(
       FieldType type, boolean nullable, boolean compact, @Nullable Object value, WireWriter out) {

@@ -25,8 +25,8 @@ final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
   private static final int MAX_EXPECTED_BYTES = 1 << 20;
 
   /**
-   * A message counts as one extra use per this many bytes, so that large messages trigger
-   * compilation sooner.
+   * Every this many bytes of a message count as one extra use of the codec, so that large messages
+   * reach the compilation threshold sooner.
    */
   private static final int BYTES_PER_USE = 1024;
 
@@ -98,8 +98,8 @@ final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
         throw unchecked(e);
       }
     }
-    // The size estimate rises immediately and decays slowly, since messages of one type tend to
-    // have similar sizes.
+    // Update the estimated size of the next message. It rises immediately after a large message and
+    // falls slowly, since messages of one type tend to have similar sizes.
     int written = out.buffer().writerIndex() - start + FRAME_OVERHEAD;
     expectedBytes = Math.max(written, expectedBytes - (expectedBytes >> 4));
   }

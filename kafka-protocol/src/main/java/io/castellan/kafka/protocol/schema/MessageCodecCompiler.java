@@ -55,8 +55,8 @@ final class MessageCodecCompiler {
         build = MethodHandles.insertArguments(build, i, field.defaultValue());
       }
     }
-    // Adapt the constructor from (fixed and tagged fields, in component order)R to (fixed...,
-    // Object[] tags, WireReader)R.
+    // The constructor takes the fields in declaration order. Adapt it to take the non-tagged
+    // fields, then an Object[] with the tagged field values, then the WireReader.
     build = extractTaggedFields(schema, build);
     int fixedCount = schema.fixed().size();
     if (!schema.tagged().isEmpty()) {
@@ -265,8 +265,8 @@ final class MessageCodecCompiler {
   }
 
   /**
-   * Returns a handle that counts and writes the tagged fields with non-default values. Usually
-   * there are none, and only the count is written.
+   * Returns a method handle that writes the number of tagged fields with non-default values,
+   * followed by those fields. Usually there are none, and only the count is written.
    */
   private static MethodHandle tagWriter(MessageSchema schema) throws ReflectiveOperationException {
     MethodHandle count =
@@ -275,8 +275,8 @@ final class MessageCodecCompiler {
       MethodHandle set = helperMethod("set", int.class, Object.class, Object.class);
       set = MethodHandles.insertArguments(set, 0, field.defaultValue());
       set = MethodHandles.filterArguments(set, 0, boxedAccessor(field));
-      // The sum handle has type (int, Object)int. The running count of tagged fields is folded in
-      // as its first argument.
+      // Extend the method handle that counts tagged fields, so that it adds 1 if this field has a
+      // non-default value.
       MethodHandle sum =
           MethodHandles.filterArguments(
               helperMethod("sum", int.class, int.class, int.class), 1, set);

@@ -20,10 +20,11 @@ public interface RecordsPayload {
    * Transfers ownership of the bytes so that they can be written to a channel. May be called once;
    * if it fails, the caller still owns the payload.
    *
-   * @param frameBytes the total size of the record batches in the frame; any of them that are read
-   *     into memory stay there until the peer has received them
+   * @param frameBytes the total size of all record batches in the enclosing frame. Batches that are
+   *     read into memory stay there until the peer has received them, so this is the most memory
+   *     that the frame's batches can occupy
    * @return a {@code ByteBuf}, a Netty {@code FileRegion} or a {@link RecordsStream} of exactly
-   *     {@link #sizeInBytes} bytes, which the receiver must release
+   *     {@link #sizeInBytes} bytes, which the caller must release
    */
   Object transfer(int frameBytes);
 

@@ -26,8 +26,8 @@ public final class WireReader {
   public static final int MAX_ELEMENTS = 1 << 22;
 
   /**
-   * A string of up to this many bytes re-encodes to at most 32767 bytes, even if every byte is
-   * invalid UTF-8.
+   * The longest string, in bytes, that is certain to fit in 32767 bytes when it is serialized
+   * again. Each invalid UTF-8 byte is decoded as U+FFFD, which encodes to three bytes.
    */
   private static final int MAX_SAFE_STRING_BYTES = Short.MAX_VALUE / 3;
 
@@ -69,7 +69,10 @@ public final class WireReader {
     return in.readerIndex();
   }
 
-  /** Returns to an earlier position and resets the limit counters. */
+  /**
+   * Moves the reader back to an earlier position, and resets its counts of decoded elements and
+   * copied bytes.
+   */
   void rewind(int position) {
     in.readerIndex(position);
     elementsLeft = MAX_ELEMENTS;
@@ -178,7 +181,7 @@ public final class WireReader {
   }
 
   /**
-   * Reads an int32 array length.
+   * Reads an array's length prefix, encoded as an int32.
    *
    * @param minElementBytes the minimum encoded size of an element, used to validate the length
    * @return the length, or -1 for a null array
@@ -188,7 +191,7 @@ public final class WireReader {
   }
 
   /**
-   * Reads a compact array length.
+   * Reads an array's length prefix in the compact (varint) encoding.
    *
    * @param minElementBytes the minimum encoded size of an element, used to validate the length
    * @return the length, or -1 for a null array
@@ -197,7 +200,10 @@ public final class WireReader {
     return checkArrayLength(readCompactLength(), minElementBytes, true);
   }
 
-  /** Reads the length of an int32 array, or -1 for a null array. */
+  /**
+   * Reads the length prefix of an array whose elements are int32 values. Returns -1 for a null
+   * array.
+   */
   int readIntArrayLength(boolean compact) {
     return checkArrayLength(
         compact ? readCompactLength() : readInt(), Integer.BYTES, limits.countsIntegers());

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 public final class WireWriter {
 
   /**
-   * Shared buffers smaller than this are copied, which is cheaper than sending them as a separate
-   * part of the frame.
+   * Pre-encoded bytes that several messages share are copied into the output if they are smaller
+   * than this. Copying a small buffer is cheaper than sending it as a separate part of the frame.
    */
   private static final int MIN_SHARED_BYTES = 4096;
 
@@ -179,8 +179,8 @@ public final class WireWriter {
   }
 
   /**
-   * Writes the int32 length of record batches, or -1 for null, and marks the position at which they
-   * are sent.
+   * Writes the size of the record batches as an int32, or -1 for null, and records the buffer
+   * position at which the batches will be inserted when the frame is sent.
    */
   public void writeRecords(@Nullable RecordsPayload value) {
     out.writeInt(value == null ? -1 : value.sizeInBytes());
@@ -188,8 +188,8 @@ public final class WireWriter {
   }
 
   /**
-   * Writes the compact length of record batches, or 0 for null, and marks the position at which
-   * they are sent.
+   * Writes the size of the record batches as a compact length, or 0 for null, and records the
+   * buffer position at which the batches will be inserted when the frame is sent.
    */
   public void writeCompactRecords(@Nullable RecordsPayload value) {
     writeUnsignedVarint(value == null ? 0 : value.sizeInBytes() + 1);
@@ -213,12 +213,15 @@ public final class WireWriter {
     }
   }
 
-  /** Writes an int32 array length; -1 means a null array. */
+  /** Writes an array's length prefix as an int32; -1 means a null array. */
   public void writeArrayLength(int count) {
     out.writeInt(count);
   }
 
-  /** Writes a compact array length; -1 means a null array. */
+  /**
+   * Writes an array's length prefix in the compact (varint) encoding. A count of -1 means a null
+   * array.
+   */
   public void writeCompactArrayLength(int count) {
     writeUnsignedVarint(count + 1);
   }
@@ -237,8 +240,9 @@ public final class WireWriter {
   }
 
   /**
-   * Fills in the size of a tagged field. The one reserved byte is enough for values under 128
-   * bytes; longer values are shifted.
+   * Ends a tagged field by writing its size before its value. {@link #beginTag} reserved one byte
+   * for the size, which is enough for values under 128 bytes. A longer value is moved to make space
+   * for a longer size.
    */
   public void endTag(int start) {
     openTags--;

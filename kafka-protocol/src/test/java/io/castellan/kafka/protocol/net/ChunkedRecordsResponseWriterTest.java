@@ -19,7 +19,7 @@ class ChunkedRecordsResponseWriterTest {
   private final EmbeddedChannel channel = new EmbeddedChannel(new ChunkedRecordsResponseWriter());
 
   @Test
-  void writesAfterStreamAreSentAfterItsLastPart() {
+  void messagesWrittenAfterRecordsStreamWaitUntilItEnds() {
     ManualRecordsStream stream = new ManualRecordsStream(5);
     channel.writeOneOutbound(text("before "));
     channel.writeOneOutbound(stream);
@@ -73,7 +73,7 @@ class ChunkedRecordsResponseWriterTest {
   }
 
   @Test
-  void partLargerThanDeclaredSizeClosesConnection() {
+  void streamThatExceedsItsDeclaredSizeClosesConnection() {
     ManualRecordsStream oversized = new ManualRecordsStream(2);
     ByteBuf oversizedPart = text("abc");
     channel.writeOneOutbound(oversized);
@@ -85,7 +85,7 @@ class ChunkedRecordsResponseWriterTest {
   }
 
   @Test
-  void closeReleasesActiveStreamOnlyAfterPendingPartArrives() {
+  void closingChannelReleasesStreamOnlyAfterRequestedPartArrives() {
     ManualRecordsStream active = new ManualRecordsStream(5);
     ManualRecordsStream waiting = new ManualRecordsStream(5);
     channel.writeOneOutbound(active);

@@ -78,7 +78,7 @@ class KafkaFrameDecoderTest {
   }
 
   @Test
-  void partialFramesUseAtMostTwiceTheBytesReceived() {
+  void partialFrameBuffersUseAtMostTwiceTheBytesReceived() {
     UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
     List<EmbeddedChannel> channels = new ArrayList<>();
     for (int i = 0; i < 500; i++) {

@@ -93,7 +93,7 @@ class LegacyMessageFormatTest {
   }
 
   @Test
-  void downConversionSkipsRecordsBelowFetchOffsetAndRejectsZstd() throws InvalidRecordException {
+  void downConverterSkipsRecordsBelowFetchOffsetAndRejectsZstd() throws InvalidRecordException {
     SimpleRecord[] records = withoutHeaders(new Random(10), 12);
     try (DownConverter converter = new DownConverter(1, 10, MAX_RECORD_BYTES)) {
       ByteBuf out = Unpooled.buffer();

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class MalformedRecordsTest {
   @Test
-  void truncatedEntryEndsIteration() throws InvalidRecordException {
+  void iteratorStopsAtTruncatedBatchWithoutError() throws InvalidRecordException {
     ByteBuf whole =
         ApacheRecordBatchFixtures.magic2(
             0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(5), 3));
@@ -63,8 +63,8 @@ class MalformedRecordsTest {
   }
 
   /**
-   * The checksum is not verified here, so the reader itself must terminate cleanly on arbitrary
-   * bytes.
+   * This test does not verify the batch checksum, so corrupt bytes reach the record reader, which
+   * must either read them or throw InvalidRecordException.
    */
   @ParameterizedTest
   @EnumSource
@@ -100,8 +100,8 @@ class MalformedRecordsTest {
     ByteBuf good =
         ApacheRecordBatchFixtures.magic2(
             0, codec, ApacheRecordBatchFixtures.random(new Random(8), 4));
-    // Stop short of the end: a gzip or zstd stream ends with a trailer that is not needed to read
-    // all records.
+    // Always remove more than the last 16 bytes. A gzip or zstd stream ends with a trailer, and all
+    // records can still be read if only the trailer is missing.
     int bodyBytes = good.readableBytes() - RecordBatch.HEADER_SIZE;
     for (int keptBytes = 0; keptBytes < bodyBytes - 16; keptBytes++) {
       ByteBuf truncated = good.copy(0, RecordBatch.HEADER_SIZE + keptBytes);
@@ -179,13 +179,14 @@ class MalformedRecordsTest {
   }
 
   @Test
-  void rejectsSnappyBlockThatDeclaresTooLargeShareOfHeap() {
+  void rejectsSnappyBlockWhoseDeclaredSizeIsTooLargeForHeap() {
     int claimed = (int) (Runtime.getRuntime().maxMemory() / 7);
     ByteBuf body = Unpooled.buffer();
     for (int rest = claimed; rest > 0; rest >>= 7) {
       body.writeByte(rest > 0x7f ? rest | 0x80 : rest);
     }
-    // Pad the block so that its declared compression ratio is plausible.
+    // Pad the block so that it passes the compression ratio check and is rejected only for its
+    // declared size.
     body.writeZero(claimed / 20);
     IOException error =
         assertThrows(

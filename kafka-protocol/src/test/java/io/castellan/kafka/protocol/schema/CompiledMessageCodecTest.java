@@ -65,7 +65,7 @@ class CompiledMessageCodecTest {
     assertEquals(
         writeErrorMessage(interpreted, unsupportedInV1),
         writeErrorMessage(compiled, unsupportedInV1));
-    // Version 0 does not allow a null topic list.
+    // Version 0 of the Metadata request does not allow a null topic list.
     Metadata.Request nullTopics = new Metadata.Request(null, true, false, false);
     assertEquals(
         writeErrorMessage(Codecs.interpreted().of(Metadata.Request.class, 0), nullTopics),

@@ -134,8 +134,8 @@ class CoordinatorRecordSchemaConformanceTest {
               message.name(),
               schema,
               message.type(),
-              // Compare flexible versions only with the latest release, which may have added tagged
-              // fields to them.
+              // Compare a flexible message version only with the latest Apache Kafka release,
+              // because that release may have added tagged fields that Kafka 3.9 lacks.
               version ->
                   isSupported(message, version)
                       && (apache == ApacheMessageSchemaLoader.LATEST

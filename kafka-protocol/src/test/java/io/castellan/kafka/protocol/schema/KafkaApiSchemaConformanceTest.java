@@ -83,8 +83,8 @@ class KafkaApiSchemaConformanceTest {
       return 0;
     }
     assertEquals(String.valueOf(key.id()), schema.get("apiKey"), message);
-    // Compare the ignorable flag only with the latest release, because it changed for topic names
-    // that were replaced by topic ids.
+    // Compare each field's "ignorable" flag only with the latest Apache Kafka release. Kafka 3.9
+    // has a different flag on the topic name fields that topic ids later replaced.
     boolean compareIgnorable =
         apache == ApacheMessageSchemaLoader.LATEST
             || ApacheMessageSchemaLoader.LATEST.schema(message) == null;

@@ -152,8 +152,8 @@ class MalformedKafkaMessageDecodingTest {
     try {
       codec.read(in);
     } catch (DecodeException expected) {
-      // Most corruptions throw. Corrupting a field that is not a length only yields a different
-      // value.
+      // A DecodeException is allowed but not required: corrupting a field other than a length only
+      // changes the decoded value.
     }
     long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
     assertTrue(
@@ -164,7 +164,10 @@ class MalformedKafkaMessageDecodingTest {
     void run(Codec<?> codec, byte[] bytes, String description);
   }
 
-  /** Runs the check on the oldest, the latest and the first flexible version of every message. */
+  /**
+   * Runs the given check on every request and response type, at its oldest version, its latest
+   * version and its first flexible version.
+   */
   private static void forSomeVersions(MessageCheck check) {
     for (ApiKey key : ApiKey.values()) {
       TreeSet<Integer> versions = new TreeSet<>();
