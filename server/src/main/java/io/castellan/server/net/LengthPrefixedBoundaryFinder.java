@@ -5,15 +5,16 @@ import io.netty.buffer.ByteBuf;
 /** Finds the ends of length-prefixed frames in a stream, without copying or keeping any bytes. */
 final class LengthPrefixedBoundaryFinder implements RequestBoundaryFinder {
   /**
-   * The size from which a request counts as large. Such a request does not fit into one read, so
-   * its length is known before its last bytes arrive.
+   * The size at which a request counts as large. Such a request does not fit into one socket read,
+   * so its length is known before its last bytes arrive.
    */
   static final int LARGE_BYTES = 64 * 1024;
 
   private final int requestsPerChunk;
 
   /**
-   * The number of bytes of the current length prefix seen so far; their value is in {@code prefix}.
+   * How many bytes of the current frame's length prefix have been read so far. The {@code prefix}
+   * field accumulates their value.
    */
   private int prefixBytes;
 

@@ -73,7 +73,10 @@ public record NettyTransport(
     return new NettyTransport(name, eventLoops, serverChannel, clientChannel, newSecurity);
   }
 
-  /** Event loops that poll their sockets every few milliseconds, however many tasks are queued. */
+  /**
+   * Event loops that poll their sockets every few milliseconds, no matter how many tasks are
+   * queued.
+   */
   private static final class TimeSlicedEventLoopGroup extends MultiThreadIoEventLoopGroup {
     private static final long MAX_TASK_TIME_MS = 5;
 

@@ -16,8 +16,9 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
  */
 public final class PacedEventLoopExecutor implements Executor {
   /**
-   * The number of tasks run per event loop task. The loop checks its time budget only every 64
-   * tasks, so larger batches of socket writes would keep it from polling for too long.
+   * The number of queued tasks that are run as one Netty event loop task. Netty checks its time
+   * budget only every 64 event loop tasks, so larger batches of socket writes would delay its
+   * polling for I/O too long.
    */
   static final int BATCH = 2;
 
@@ -61,7 +62,8 @@ public final class PacedEventLoopExecutor implements Executor {
       task.run();
     }
     scheduled.set(false);
-    // Schedule the remaining tasks, including any that were queued while this batch was scheduled.
+    // Schedule another batch for the remaining tasks, including any that were queued while this
+    // batch was pending or running.
     flush();
   }
 }

@@ -85,7 +85,8 @@ public final class RebindableQuorumListener implements AutoCloseable {
     listening.put(bindAddress, listener);
     listener.accept();
     if (closed) {
-      // Another thread closed this listener during the bind and may have missed the new socket.
+      // Another thread called close() during the bind and may have missed the new socket, so close
+      // again.
       close();
     }
   }

@@ -9,8 +9,8 @@ import io.netty.buffer.ByteBuf;
 @FunctionalInterface
 public interface RequestBoundaryFinder {
   /**
-   * Returns how many of the readable bytes to dispatch in one step, at least 1. The caller
-   * dispatches exactly that many before it calls again.
+   * Returns how many of the readable bytes to pass to the decoder as the next chunk, at least 1.
+   * The caller must pass on exactly that many bytes before it calls this method again.
    */
   int nextChunkBytes(ByteBuf input);
 
@@ -19,7 +19,10 @@ public interface RequestBoundaryFinder {
     return false;
   }
 
-  /** Returns the bytes dispatched so far of an incomplete request, or 0 if unknown. */
+  /**
+   * Returns how many bytes of the current, incomplete request have been passed to the decoder, or 0
+   * if that is unknown.
+   */
   default long incompleteBytes() {
     return 0;
   }

@@ -38,7 +38,10 @@ public final class ResponseQueue {
   /** The size of queued, completed responses at which the input is paused. */
   static final long PAUSE_QUEUED_BYTES = 1 << 20;
 
-  /** Smaller messages are limited by count only, which saves an atomic update. */
+  /**
+   * Messages below this size do not count towards the limits on queued bytes, which saves an atomic
+   * update. Only their number is limited.
+   */
   private static final int MIN_COUNTED_BYTES = 1024;
 
   private static final int CHUNK = 16;
@@ -138,14 +141,15 @@ public final class ResponseQueue {
   }
 
   /**
-   * Like {@link #onReadComplete}, but flushes after the event loop's pending tasks and the
-   * responses that they send on other connections.
+   * Like {@link #onReadComplete}, but delays the flush until the event loop has run its pending
+   * tasks and sent their responses on other connections.
    */
   public void onReadCompleteAfterTasks() {
     inReadBurst = false;
     if (flushNeeded) {
       Executor loop = channel.eventLoop();
-      // Defer twice, because the pending tasks send their responses in a further task.
+      // The pending event loop tasks each queue a second task to send their responses. Re-queue the
+      // flush twice so that it runs after those too.
       loop.execute(() -> loop.execute(this::flush));
     }
   }
@@ -190,8 +194,8 @@ public final class ResponseQueue {
   }
 
   /**
-   * Turns throttling on or off. A throttled connection is read only while it has no outstanding
-   * requests. Call on the event loop.
+   * Turns throttling on or off. The server reads from a throttled connection only while that
+   * connection has no outstanding requests. Call on the event loop.
    */
   public void setThrottled(boolean throttle) {
     throttled = throttle;
@@ -212,12 +216,14 @@ public final class ResponseQueue {
       slot.discard();
     }
     slots.clear();
-    drainArrivals(); // This releases the messages that were waiting for the peer to read.
+    // Draining also releases the messages that were held because the peer was not reading.
+    drainArrivals();
   }
 
   private void updatePaused() {
-    // A full queue resumes reading only when half of it has completed. Resuming after every
-    // response would give the lanes ever smaller batches.
+    // Once the limit on outstanding requests is reached, reading resumes only after half of them
+    // have completed. Resuming after every response would pass ever smaller batches of requests to
+    // the lanes.
     full =
         outstandingWeight >= maxOutstanding
             || (full && outstandingWeight > maxOutstanding - maxOutstanding / 2);
@@ -311,8 +317,9 @@ public final class ResponseQueue {
   }
 
   /**
-   * Writes the ready responses in order. A completed slot must first be taken from the arrival
-   * queue, because a message that was pushed before it may still be there and must be sent first.
+   * Writes the completed responses in request order. A response is written only after it has been
+   * taken from the cross-thread hand-over queue, because a watch event or other pushed message may
+   * be ahead of it in that queue and must be sent first.
    */
   private void writeReady() {
     Slot head;
@@ -407,7 +414,8 @@ public final class ResponseQueue {
       this.thenClose = thenClose;
       this.responseBytes = queue.countedBytes(message);
       if (!STATE.compareAndSet(this, CLAIMED, DONE)) {
-        // The slot was discarded while this thread was completing it.
+        // The connection closed and discarded this response slot concurrently, so release the
+        // response instead of sending it.
         discardMessage(message);
         return;
       }
@@ -419,16 +427,16 @@ public final class ResponseQueue {
     }
 
     /**
-     * Marks the slot as ready when it is taken from the arrival queue, unless it was discarded
-     * meanwhile.
+     * Marks this slot's response as ready to write, unless the slot has been discarded. Called when
+     * the event loop takes the slot from the hand-over queue.
      */
     void onArrived() {
       arrived = state == DONE;
     }
 
     /**
-     * Discards the slot after the connection has closed. A later completion releases its own
-     * message.
+     * Discards this response slot because the connection has closed. If the request completes
+     * later, the completing thread releases the response.
      */
     void discard() {
       int before = STATE.getAndSet(this, DISCARDED);

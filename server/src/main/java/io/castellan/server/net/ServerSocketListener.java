@@ -30,8 +30,9 @@ public final class ServerSocketListener implements AutoCloseable {
       new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
 
   /**
-   * Adapts the read buffer to recent reads. The minimum fits a typical request, which would
-   * otherwise need two reads and a copy after a run of short ones.
+   * Sizes the read buffer according to recent reads. The minimum size fits a typical request; with
+   * a smaller minimum, such a request would need two reads and a copy whenever it followed several
+   * short requests.
    */
   private static final RecvByteBufAllocator RECEIVE_BUFFERS =
       new AdaptiveRecvByteBufAllocator(2048, 2048, 64 * 1024).maxMessagesPerRead(16);

@@ -16,7 +16,10 @@ final class StalledConnectionTimer implements Runnable {
   /** How long the peer may leave a response unread. */
   static final long PERIOD_MS = 60_000;
 
-  /** The number of periods that the connection may wait for a response that is not ready. */
+  /**
+   * How many timer periods ({@link #PERIOD_MS}) the connection stays open while it waits for the
+   * server to produce a response.
+   */
   static final int MAX_SILENT_PERIODS = 10;
 
   private static final Logger log = LoggerFactory.getLogger(StalledConnectionTimer.class);

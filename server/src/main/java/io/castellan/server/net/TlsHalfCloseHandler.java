@@ -47,8 +47,8 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
       started = true;
       if (input.getByte(input.readerIndex()) != HANDSHAKE) {
         ctx.fireChannelRead(input);
-        // The connection is plaintext, either on a port that accepts both TLS and plaintext or by
-        // mistake.
+        // The first byte is not a TLS handshake, so this handler is not needed. Either the port
+        // also accepts plaintext, or the client is misconfigured.
         ctx.pipeline().remove(this);
         return;
       }
@@ -106,8 +106,9 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
       ctx.channel().close();
       return;
     }
-    // Defer twice, because the SslHandler may deliver the first plaintext in a task that it queues
-    // after notifying this listener. A handshake that fails or times out closes the connection.
+    // Re-queue the end-of-input event twice so that it follows the first decrypted bytes, which the
+    // SslHandler may deliver in a task that it queues after the handshake completes. A handshake
+    // that fails or times out closes the connection.
     Executor loop = ctx.executor();
     Runnable fire = () -> ctx.fireUserEventTriggered(InputShutdownEvent.CLOSED);
     tls.handshakeFuture().addListener(done -> loop.execute(() -> loop.execute(fire)));

@@ -222,7 +222,8 @@ public final class BundledNativeLibraryLoader {
     var ownerOnly =
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
     Files.createDirectory(directory, ownerOnly);
-    // access(2) denies execution of any file on a noexec mount.
+    // Detect a noexec mount with a probe file: access(2) reports every file on such a mount as not
+    // executable.
     if (!Files.isExecutable(Files.createFile(directory.resolve("probe"), ownerOnly))) {
       throw new IOException("mounted noexec");
     }

@@ -98,7 +98,8 @@ final class HostVerifyingTrustManager extends X509ExtendedTrustManager {
     return delegate.getAcceptedIssuers();
   }
 
-  // The remaining overloads are never called, because incoming connections always use an SSLEngine.
+  // The overloads below, which take no SSLEngine, are never called, because incoming connections
+  // always use an SSLEngine.
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)

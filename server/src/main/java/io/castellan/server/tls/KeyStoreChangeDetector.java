@@ -37,7 +37,10 @@ final class KeyStoreChangeDetector {
     lastFingerprint = new AtomicReference<>(fingerprint());
   }
 
-  /** Returns true to exactly one caller after each change. */
+  /**
+   * Returns whether a key store or trust store file has changed. Each change is reported to exactly
+   * one caller.
+   */
   boolean haveChanged() {
     long now = System.nanoTime();
     long last = lastCheckNanos.get();

@@ -29,7 +29,8 @@ public final class KeystoreUpdateValidator {
     try {
       before = KeyStoreLoader.keyCertificates(current);
     } catch (ConfigException unreadable) {
-      // Skip the comparison, so that a key store that can no longer be read can still be replaced.
+      // The current key store is unreadable. Skip the comparison with the new one, so that the
+      // operator can still replace it.
       return;
     }
     List<X509Certificate> after = KeyStoreLoader.keyCertificates(next);

@@ -49,7 +49,8 @@ final class SslContextFactory {
 
   private static SSLContext context(TlsSettings settings) {
     TlsSettings.Algorithms algorithms = settings.algorithms();
-    // A list of enabled protocols overrides the protocol of the context.
+    // If enabled protocols are configured, they take precedence over ssl.protocol, so create a
+    // generic TLS context.
     String protocol = settings.protocols().isEmpty() ? algorithms.protocol() : "TLS";
     try {
       return algorithms.provider().isEmpty()

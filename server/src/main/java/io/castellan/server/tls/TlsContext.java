@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The TLS context for one group of config keys. Creates the SslHandlers for its connections.
- * Thread-safe.
+ * The TLS context built from one set of SSL config properties. It creates the SslHandlers for the
+ * connections that use those properties. Thread-safe.
  */
 public final class TlsContext {
   private static final Logger log = LoggerFactory.getLogger(TlsContext.class);
@@ -40,9 +40,10 @@ public final class TlsContext {
   }
 
   /**
-   * Loads the stores.
+   * Loads the key store and the trust store.
    *
-   * @throws ConfigException with a one-line message that names the key and any file involved
+   * @throws ConfigException with a one-line message that names the config property and any file
+   *     involved
    */
   public static TlsContext open(TlsSettings settings) {
     KeyStoreChangeDetector changeDetector =

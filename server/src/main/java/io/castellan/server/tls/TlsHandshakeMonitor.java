@@ -76,7 +76,10 @@ final class TlsHandshakeMonitor extends ChannelInboundHandlerAdapter {
     return String.valueOf(context.channel().remoteAddress());
   }
 
-  /** Suppresses the handshake failure, which is also delivered as an exception. */
+  /**
+   * Swallows exceptions after a failed handshake, because Netty reports that failure both as an
+   * event and as an exception.
+   */
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (!failed) {

@@ -75,7 +75,10 @@ final class ZkHostnameVerifier {
     return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
   }
 
-  /** Returns the most specific common name, which is the leftmost one and has the highest index. */
+  /**
+   * Returns the most specific common name (CN) of the certificate's subject. That is the leftmost
+   * CN, which has the highest index in an {@code LdapName}.
+   */
   private static @Nullable String commonName(X509Certificate certificate) {
     try {
       LdapName subject = new LdapName(certificate.getSubjectX500Principal().getName());

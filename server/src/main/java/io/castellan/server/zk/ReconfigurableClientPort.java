@@ -45,7 +45,9 @@ final class ReconfigurableClientPort implements AutoCloseable {
     listeners.add(
         ServerSocketListener.bind(transport, bindAddress, socketOptions, channelInitializer));
     if (closed) {
-      close(); // close() was called while the port was being bound
+      // Another thread called close() while the port was being bound, so close the new listener
+      // too.
+      close();
     }
   }
 
@@ -64,7 +66,8 @@ final class ReconfigurableClientPort implements AutoCloseable {
     if (newAddress.equals(previousAddress) || newAddress.equals(address())) {
       return;
     }
-    currentListener().stopListening(); // unbind first: both addresses may use the same port
+    // Unbind the old address first, because the new address may use the same port.
+    currentListener().stopListening();
     try {
       open(newAddress);
       address = newAddress;

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ZkClientPortListener implements AutoCloseable {
   /**
-   * Requests passed to the decoder at a time. Decoding only queues a request, so the backpressure
-   * handler does not need to check for a pause after each one.
+   * The number of requests passed to the decoder at a time. Decoding only queues a request, so the
+   * backpressure handler does not need to check after each one whether to pause reading.
    */
   private static final int REQUESTS_PER_CHUNK = 32;
 

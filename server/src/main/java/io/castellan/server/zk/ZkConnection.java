@@ -92,7 +92,8 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
       ip = withoutZone(inet.getAddress().getHostAddress());
       remoteAddress = "/" + ip + ":" + inet.getPort();
     } else {
-      // Netty's local transport, which is reachable only from this process.
+      // The client is in this process and connected over Netty's local transport, so report it as a
+      // loopback client.
       ip = "127.0.0.1";
       remoteAddress = remote instanceof LocalAddress ? "/127.0.0.1:0" : String.valueOf(remote);
     }

@@ -192,7 +192,8 @@ final class ZkSaslAuthenticator {
         throw JuteException.of("SASL token length", -1, ">= 0");
       }
       if (mechanism == null) {
-        // Apache ZooKeeper also sends a null token and leaves the client to detect the failure.
+        // Respond with a null token, as Apache ZooKeeper does, and leave it to the client to detect
+        // that authentication failed.
         log.warn(
             "Ignoring SASL token because the server has no JAAS section; check"
                 + " java.security.auth.login.config client={}",

@@ -181,12 +181,13 @@ public final class ZooKeeperServer implements AutoCloseable {
         ZkRequestLimits.of(config.limits().maxRequestBytes(), System::getProperty);
     bindClientPorts();
 
-    // Storage and the request pipeline.
+    // Recover the data from disk and create the request pipeline.
     Storage storage = recoverStorage();
     Lanes lanes = createLanes();
     Pipeline pipeline = createPipeline(storage, lanes, requestLimits);
 
-    // Quorum: the peer is created before the lanes start, but joins the ensemble last.
+    // In an ensemble, create the quorum peer before the lanes start. It joins the ensemble only in
+    // the last startup step.
     ZooEnsemble ensembleConfig = config.ensemble();
     QuorumPeer peer = null;
     if (ensembleConfig == null) {
@@ -195,7 +196,7 @@ public final class ZooKeeperServer implements AutoCloseable {
       peer = createQuorumPeer(ensembleConfig, storage, lanes, pipeline);
     }
 
-    // Background work: session expiry, maintenance and the pause monitor.
+    // Start the background work: session expiry, maintenance and the JVM pause monitor.
     scheduleMaintenance(storage.directories(), lanes, pipeline);
     ZkAdminCommandContext admin = createAdminContext(storage.directories(), lanes, pipeline);
     ZkAdminServicesLifecycle services =
@@ -204,10 +205,10 @@ public final class ZooKeeperServer implements AutoCloseable {
     DataTreeOptions treeOptions = storage.tree().image().options();
     lanes.start();
 
-    // Network: serve clients.
+    // Start serving client connections.
     serveClients(admin, sasl);
 
-    // Administration: the AdminServer, Prometheus and JMX.
+    // Start the admin interfaces: the AdminServer, the Prometheus endpoint and JMX.
     services.startAdminServer(
         config, pipeline.acls(), storage.directories(), () -> new ZnodeTree(treeOptions));
     services.startPrometheus(config.monitoring());
@@ -239,7 +240,7 @@ public final class ZooKeeperServer implements AutoCloseable {
       directories.recover(tree, committedLog::add);
     }
 
-    // Runs at shutdown, after the lanes have stopped.
+    // At shutdown, after the lanes have stopped, write a snapshot if data files have gone missing.
     resources.addUnlessInUse(
         () -> directories.snapshotIfFilesAreMissing(tree), this::hasRunningLane);
     return new Storage(directories, tree, committedLog);

@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
 /** Tests which connections a listener admits when file descriptors run short. */
 class ConnectionAdmissionHandlerTest {
   /**
-   * The expected client connection limit: 1,024 descriptors on two cores, minus a reserve of 136,
-   * 128 for new log files and 16 for each of the three higher priorities.
+   * The expected limit on client connections with 1,024 file descriptors and two cores. The budget
+   * subtracts a general reserve of 136, another 128 for new log files, and 16 for each of the three
+   * connection types that take priority over clients.
    */
   private static final int CLIENTS = 712;
 
@@ -65,7 +66,7 @@ class ConnectionAdmissionHandlerTest {
   }
 
   @Test
-  void openLogFilesReduceConnectionLimitAndCanExhaustBudget() {
+  void openLogFilesLowerConnectionLimitAndCanExhaustFileDescriptorBudget() {
     budget.addLogFiles(300);
     assertEquals(CLIENTS - 300, connect(listener(ConnectionAcceptThrottle.OPEN), 1000));
     budget.addLogFiles(128 + 3 * 16);
@@ -75,7 +76,7 @@ class ConnectionAdmissionHandlerTest {
   }
 
   @Test
-  void logsRejectionsEveryTenSecondsWithLimitAndRemedy() {
+  void logsRejectedConnectionsAtMostEveryTenSecondsWithUlimitAdvice() {
     EmbeddedChannel listener = listener(ConnectionAcceptThrottle.OPEN);
     connect(listener, CLIENTS + 50);
     assertEquals(1, lines.list.size());

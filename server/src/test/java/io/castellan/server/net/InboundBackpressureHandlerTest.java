@@ -38,7 +38,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void doesNotDispatchBeyondOutstandingLimit() {
+  void stopsDispatchingRequestsAtOutstandingRequestLimit() {
     TestConnection connection = new TestConnection(3);
     connection.receive(10);
     assertEquals(3, connection.requests.size());
@@ -79,7 +79,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void largeResponsesBehindPendingRequestPauseInput() {
+  void pausesReadingWhenLargeResponsesQueueBehindUnfinishedRequest() {
     TestConnection connection = new TestConnection(100);
     connection.receive(1);
     connection.onRequest = slot -> slot.send(Unpooled.wrappedBuffer(new byte[MIB / 2]));
@@ -92,7 +92,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void yieldsEventLoopAfterMaximumNumberOfRequestChunks() {
+  void yieldsEventLoopAfterDispatchingMaximumNumberOfRequestsInARow() {
     TestConnection connection = new TestConnection(Integer.MAX_VALUE);
     int turn = InboundBackpressureHandler.MAX_TURN_CHUNKS;
     connection.receive(2 * turn + 1);
@@ -108,7 +108,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void halfCloseIsSignaledImmediatelyAndClosesAfterLastResponse() {
+  void halfCloseFiresEventImmediatelyAndConnectionClosesAfterLastResponse() {
     TestConnection connection = new TestConnection(1);
     connection.receive(2);
     connection.endInput();
@@ -135,7 +135,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void releasesHeldInputOnClose() {
+  void releasesBufferedInputWhenConnectionCloses() {
     TestConnection connection = new TestConnection(1);
     ByteBuf input = connection.receive(5);
     assertEquals(1, input.refCnt());
@@ -146,7 +146,8 @@ class InboundBackpressureHandlerTest {
   @Test
   void closesHalfClosedConnectionAfterStallTimeoutIfPeerDoesNotRead() {
     TestConnection connection = stalledConnection(1);
-    // An outstanding request keeps the connection from writing anything more.
+    // Leave one request unanswered, so that the server has nothing further to write on this
+    // connection.
     connection.responses.next();
     connection.endInput();
     connection.advanceMs(StalledConnectionTimer.PERIOD_MS - 1);
@@ -168,7 +169,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void closesLongestStalledConnectionsWhenOverBudget() {
+  void closesLongestStalledConnectionsWhenBufferMemoryLimitIsExceeded() {
     for (int i = 0; i < 4; i++) {
       stalledConnection(2);
     }
@@ -176,7 +177,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void doesNotCloseConnectionThatHasCaughtUp() {
+  void bufferMemoryLimitDoesNotCloseConnectionWhosePeerResumedReading() {
     // Flush the buffered response, as Netty does when the socket becomes writable.
     stalledConnection(2).channel.unsafe().flush();
     for (int i = 0; i < 3; i++) {
@@ -186,7 +187,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void closedConnectionReleasesItsShareOfBudget() {
+  void closedConnectionNoLongerCountsTowardsBufferMemoryLimit() {
     stalledConnection(2);
     stalledConnection(2).channel.close();
     stalledConnection(2);
@@ -194,12 +195,12 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void singleResponseMayExceedBudget() {
+  void singleResponseMayExceedBufferMemoryLimit() {
     assertTrue(stalledConnection(6).channel.isOpen());
   }
 
   @Test
-  void unreadPushedEventsCountTowardsBudget() {
+  void unreadWatchEventsCountTowardsBufferMemoryLimit() {
     TestConnection watcher = stalledConnection(1);
     stalledConnection(1);
     for (int i = 0; i < 4; i++) {
@@ -210,7 +211,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void incompleteRequestsCountTowardsBudget() {
+  void partiallyReceivedRequestsCountTowardsBufferMemoryLimit() {
     connectionWithIncompleteRequest().channel.writeInbound(Unpooled.buffer().writeZero(1));
     for (int i = 0; i < 3; i++) {
       connectionWithIncompleteRequest();

@@ -56,7 +56,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void deferredFlushRunsAfterPendingTasks() {
+  void deferredFlushRunsAfterAlreadyQueuedEventLoopTasks() {
     List<Object> sentBefore = new ArrayList<>();
     responses.next().send("receipt");
     Runnable otherResponse = () -> sentBefore.addAll(channel.outboundMessages());
@@ -70,7 +70,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void skipsRequestsWithoutResponse() {
+  void requestWithoutResponseDoesNotBlockLaterResponses() {
     ResponseSlot silent = responses.next();
     ResponseSlot next = responses.next();
     responses.onReadComplete();
@@ -101,7 +101,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void responseDoesNotOvertakeEarlierPushedMessage() throws Exception {
+  void responseDoesNotOvertakeEarlierWatchEvent() throws Exception {
     EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
     try {
       LocalChannel connection = new LocalChannel();
@@ -196,7 +196,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void throttledConnectionIsReadOnlyWithNoOutstandingRequests() {
+  void readsFromThrottledConnectionOnlyWhileNoRequestIsOutstanding() {
     responses.setThrottled(true);
     assertTrue(channel.config().isAutoRead());
     ResponseSlot only = responses.next();
@@ -223,7 +223,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void reportsNoOutstandingRequestsOnceClosing() {
+  void reportsZeroOutstandingRequestsWhileConnectionIsClosing() {
     ResponseSlot last = responses.next();
     responses.next();
     last.close();
@@ -248,7 +248,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void ignoresAndReleasesSecondResponse() {
+  void ignoresAndReleasesSecondResponseToSameRequest() {
     ResponseSlot slot = responses.next();
     responses.onReadComplete();
     slot.send("once");
@@ -261,7 +261,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void releasesUnsentResponsesCompletedBeforeOrAfterConnectionCloses() {
+  void releasesUnsentResponseBuffersWhenConnectionIsClosed() {
     ResponseSlot first = responses.next();
     ResponseSlot second = responses.next();
     ByteBuf held = Unpooled.buffer(1);

@@ -80,8 +80,9 @@ class InstalledShellScriptsTest {
   }
 
   /**
-   * These scripts replace Apache ZooKeeper's. If they fell back to the sample config, the server
-   * would serve an empty tree to an ensemble's clients.
+   * Castellan's ZooKeeper scripts are drop-in replacements for Apache ZooKeeper's. If they fell
+   * back to the sample config, the server would serve an empty data tree to the clients of an
+   * existing ensemble.
    */
   @Test
   void zkScriptsDoNotFallBackToSampleConfig() throws Exception {
@@ -106,7 +107,7 @@ class InstalledShellScriptsTest {
   }
 
   @Test
-  void readsJavaEnvNextToZooCfg() throws Exception {
+  void sourcesJavaEnvFileFromZooCfgDirectory() throws Exception {
     Path cfg = write(dir.resolve("etc/zoo.cfg"), "dataDir=" + dir + "\n");
     write(dir.resolve("etc/java.env"), "JVMFLAGS=\"-Xmx3g $JVMFLAGS\"\n");
 
@@ -116,7 +117,10 @@ class InstalledShellScriptsTest {
     assertFalse(arguments().contains(" -Xmx1000m "), arguments());
   }
 
-  /** A restart must neither need Maven nor upgrade the server. */
+  /**
+   * Restarting the server must not require Maven, and must not upgrade the server by rebuilding it
+   * from newer sources.
+   */
   @Test
   void runsExistingBuildWhenSourcesAreNewer() throws Exception {
     write(home.resolve("server/target/castellan-server.jar"), "");
@@ -231,7 +235,7 @@ class InstalledShellScriptsTest {
   }
 
   @Test
-  void foregroundBrokerAlsoLogsToLogDir() throws Exception {
+  void foregroundBrokerAlsoWritesLogFileWhenLogDirVariableIsSet() throws Exception {
     String file = home.resolve("config/server.properties").toString();
     Map<String, String> environment = new HashMap<>();
     environment.put("KAFKA_GC_LOG_OPTS", "-Xlog:gc:file=/x");

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class ShellScriptEnvironmentTest {
   /**
-   * A fake java that records its calls, rejects the flags listed in a file, and really runs only
-   * the scripts' config reader.
+   * A shell script that stands in for {@code java}. It records its calls and rejects the JVM flags
+   * listed in a file. It starts a real JVM only when a script asks for a config value.
    */
   private static final String JAVA =
       """
@@ -112,7 +112,7 @@ class ShellScriptEnvironmentTest {
   }
 
   @Test
-  void rebuildsClassArchiveAfterMoveOrCopy() throws Exception {
+  void rebuildsClassDataSharingArchiveAfterInstallationIsMovedOrCopied() throws Exception {
     assertTrue(preparesArchive());
     assertFalse(preparesArchive());
 
@@ -158,7 +158,7 @@ class ShellScriptEnvironmentTest {
   }
 
   @Test
-  void scriptsResolveDataDirLikeServer() throws Exception {
+  void scriptsParseDataDirFromZooCfgTheSameWayAsServer() throws Exception {
     succeed(Map.of(), "castellan", "version");
     Files.delete(java.resolve("calls"));
     assertEquals(
@@ -177,12 +177,13 @@ class ShellScriptEnvironmentTest {
   }
 
   @Test
-  void statusUsesClientAddressOfServerLine() throws Exception {
+  void zkServerStatusTakesClientAddressFromDynamicConfigServerEntry() throws Exception {
     Path dynamic = dir.resolve("my conf/zoo.cfg.dynamic");
     write(zooCfg, "dataDir=" + dir + "\ndynamicConfigFile=" + dynamic + "\n");
     write(dir.resolve("myid"), "2\n");
     try (ServerSocket clientPortSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      // The script prints the address before it connects. This port resets every connection.
+      // The script prints the client address before it connects, so it is enough for this port to
+      // reset every connection.
       Thread rejecter = new Thread(() -> rejectAll(clientPortSocket));
       rejecter.start();
       int port = clientPortSocket.getLocalPort();
@@ -218,7 +219,7 @@ class ShellScriptEnvironmentTest {
   }
 
   @Test
-  void failedMemberStartStopsOtherMembers() throws Exception {
+  void localClusterStopsOtherServersWhenOneFailsToStart() throws Exception {
     int offset = freeOffset(2181, 2182, 2888, 2889, 3888, 3889);
 
     ScriptResult outcome =
@@ -230,7 +231,10 @@ class ShellScriptEnvironmentTest {
     assertFalse(ProcessHandle.of(first).isPresent());
   }
 
-  /** Returns an offset at which all of these ports are free. */
+  /**
+   * Returns a number that can be added to each of the given ports so that all resulting ports are
+   * free.
+   */
   private static int freeOffset(int... ports) {
     while (true) {
       int offset = FreePorts.free() - ports[ports.length - 1];
@@ -259,8 +263,8 @@ class ShellScriptEnvironmentTest {
   }
 
   /**
-   * Returns the directory in which zkServer.sh looks for the pid file. In the text, @ stands for
-   * the test's directory.
+   * Writes the given text to zoo.cfg and returns the directory in which zkServer.sh then looks for
+   * the pid file. Each {@code @} in the text is replaced with the test's temporary directory.
    */
   private Path pidDirectory(String text) throws Exception {
     write(zooCfg, text.replace("@", dir.toString()));

@@ -56,7 +56,7 @@ public final class FaultInjector {
     start();
   }
 
-  /** Disconnects one direction only. */
+  /** Disconnects the link from one host to another. The reverse direction stays connected. */
   private void disconnect(SimulatedHost from, SimulatedHost to) {
     simulation.trace("disconnected " + from.id() + " -> " + to.id());
     network.disconnect(from.id(), to.id());

@@ -1,8 +1,8 @@
 package io.castellan.server.simulation;
 
 /**
- * A property that must hold after every simulated event. Each is its own class, so that a failure
- * identifies it.
+ * A property that must hold after every simulated event. Each invariant is a separate class, so
+ * that a failure shows which one was violated.
  */
 @FunctionalInterface
 public interface SimulationInvariant {

@@ -95,7 +95,7 @@ class AppendOnlyFileTest {
   }
 
   @Test
-  void writesStagedBytesInOrderBeforeOtherOperations() throws Exception {
+  void writesBufferedBytesInOrderBeforeAnyOtherFileOperation() throws Exception {
     Path path = directory.resolve("log");
     CompositeByteBuf composite = Unpooled.compositeBuffer();
     composite.addComponent(true, utf8("cd")).addComponent(true, utf8("ef"));
@@ -111,7 +111,7 @@ class AppendOnlyFileTest {
       file.append(ByteBuffer.wrap(new byte[] {'x'}));
       file.stage(single);
       file.truncate(10);
-      // These staged bytes are never written, because the file is closed first.
+      // These buffered bytes never reach the file, because closing the file does not write them.
       file.stage(single);
     }
     assertEquals("abcdefabxa", Files.readString(path));
@@ -121,7 +121,7 @@ class AppendOnlyFileTest {
 
   @Test
   @EnabledIf("hasFullDevice")
-  void rejectsAllOperationsAfterStagedWriteFails() {
+  void rejectsAllOperationsAfterWriteOfBufferedBytesFails() {
     ByteBuf staged = utf8("a");
     try (AppendOnlyFile file = AppendOnlyFile.open(Path.of("/dev/full"), 0)) {
       file.stage(staged);
@@ -133,7 +133,7 @@ class AppendOnlyFileTest {
   }
 
   @Test
-  void positionalReadPastEndNamesThePosition() throws Exception {
+  void readPastEndOfFileFailsWithPositionInErrorMessage() throws Exception {
     Path path = directory.resolve("log");
     Files.writeString(path, "abcdef");
     try (PositionalFileReader file = PositionalFileReader.open(path)) {

@@ -160,7 +160,7 @@ class TlsContextTest {
   }
 
   @Test
-  void errorsNameConfigKeyAndFile() throws Exception {
+  void errorMessagesNameConfigPropertyAndStoreFile() throws Exception {
     Path missing = directory.resolve("missing.jks");
     Path noKey = Files.writeString(directory.resolve("empty.pem"), "nothing");
 

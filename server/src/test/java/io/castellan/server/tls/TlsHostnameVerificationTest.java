@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests hostname verification and the other TLS keys, from the config through to the handshake. */
+/**
+ * Tests hostname verification and the other TLS config properties, from parsing the config through
+ * to the handshake.
+ */
 class TlsHostnameVerificationTest {
   private static final String FIPS = "zookeeper.fips-mode";
 
@@ -117,7 +120,7 @@ class TlsHostnameVerificationTest {
   }
 
   @Test
-  void providerAndAlgorithmKeysAreAppliedIfValidAndRejectedIfUnknown() {
+  void appliesValidProviderAndAlgorithmSettingsAndRejectsUnknownOnes() {
     Map<String, String> valid =
         Map.of(
             "ssl.provider", "SunJSSE",

@@ -54,7 +54,7 @@ class AdminServerTest {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
-  void opensNoPortUnlessAnAdminKeyIsSet() throws Exception {
+  void opensNoHttpPortByDefaultOrWhenAdminServerIsDisabled() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory)) {
       assertNull(server.adminAddress());
     }
@@ -152,7 +152,9 @@ class AdminServerTest {
       Id admin = new Id("digest", "admin:" + sha1("admin:secret"));
       client.setACL(
           "/",
-          Arrays.asList( // Apache's client calls contains(null), which List.of rejects
+          // List.of cannot be used here: the ZooKeeper client calls contains(null) on the ACL list,
+          // which would throw.
+          Arrays.asList(
               new ACL(ZooDefs.Perms.ALL, admin),
               new ACL(ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE)),
           -1);
@@ -297,7 +299,8 @@ class AdminServerTest {
   void authenticatesWithIpScheme() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory, ADMIN)) {
       ZooKeeper client = server.client();
-      // Apache's client calls contains(null) on the ACL list, which List.of rejects.
+      // List.of cannot be used here: the ZooKeeper client calls contains(null) on the ACL list,
+      // which would throw.
       List<ACL> localAcl = new ArrayList<>();
       localAcl.add(new ACL(ZooDefs.Perms.ALL, new Id("ip", "127.0.0.1")));
       client.setACL("/", localAcl, -1);
@@ -388,7 +391,8 @@ class AdminServerTest {
   private void withFourUnreadResponses(int idleTimeoutMs, ServerCheck check) throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put("admin.idleTimeout", Integer.toString(idleTimeoutMs));
-    // The raw client sends no pings, and its watches must outlive the check.
+    // Use a long session timeout, because the raw client sends no pings and its watches must last
+    // until the test ends.
     int sessionTimeoutMs = 600_000;
     settings.put("maxSessionTimeout", Integer.toString(sessionTimeoutMs));
     try (TestZkServer server = TestZkServer.start(directory, settings);

@@ -18,16 +18,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a server whose data directory was replaced with one from another ensemble. */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ForeignEnsembleDataDirTest {
   @TempDir Path directory;
 
   /**
-   * If it kept running, the server with the later epoch would win the next election and overwrite
-   * the ensemble's data.
+   * A server whose data comes from another ensemble with a later epoch must stop. Otherwise it
+   * would win the next election and overwrite this ensemble's data.
    */
   @Test
-  void serverWithForeignDataFromLaterEpochFailsWithoutAffectingEnsemble() throws Exception {
+  void serverWithOtherEnsemblesLaterEpochDataStopsWithoutAffectingEnsemble() throws Exception {
     createForeignData(3, 1);
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0).with("initLimit", "15").with("syncLimit", "10")) {
@@ -52,9 +53,12 @@ class ForeignEnsembleDataDirTest {
     }
   }
 
-  /** The foreign transactions have the same zxids as different transactions of this ensemble. */
+  /**
+   * The transactions in the other ensemble's data directory have the same zxids as this ensemble's
+   * transactions, but different contents.
+   */
   @Test
-  void foreignDataWithSameEpochIsReplacedAfterDigestMismatch() throws Exception {
+  void otherEnsemblesDataWithSameEpochIsReplacedAfterDigestMismatch() throws Exception {
     createForeignData(1, 4);
     try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0)) {
       ensemble.startAll();
@@ -120,7 +124,7 @@ class ForeignEnsembleDataDirTest {
       ensemble.awaitLeader();
       create(ensemble, id, path);
     } catch (KeeperException.NodeExistsException e) {
-      return; // an earlier attempt succeeded
+      return; // An earlier attempt created the znode before its connection was lost.
     }
   }
 

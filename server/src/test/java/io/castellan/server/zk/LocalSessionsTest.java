@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests local sessions, which are known only to the server that the client is connected to. */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class LocalSessionsTest {
   @TempDir Path directory;
 

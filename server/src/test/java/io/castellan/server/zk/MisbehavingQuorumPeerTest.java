@@ -35,7 +35,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests well-formed but invalid input from unknown quorum peers, and invalid reconfig requests from
  * clients.
  */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class MisbehavingQuorumPeerTest {
   private static final long UNKNOWN_SERVER_ID = 9;
   @TempDir Path directory;
@@ -160,7 +161,8 @@ class MisbehavingQuorumPeerTest {
                 writer.writeLong(UNKNOWN_SERVER_ID);
                 writer.writeInt(cxid);
                 writer.writeInt(OpCode.MULTI.code());
-                writer.writeInt(OpCode.SET_ACL.code()); // not allowed in a multi
+                // setACL is not allowed inside a multi, which makes this request malformed.
+                writer.writeInt(OpCode.SET_ACL.code());
                 writer.writeBoolean(false);
                 writer.writeInt(-1);
               }));

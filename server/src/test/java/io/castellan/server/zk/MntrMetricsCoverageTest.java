@@ -40,28 +40,32 @@ import org.junit.jupiter.api.io.TempDir;
 class MntrMetricsCoverageTest {
   private static final Set<String> NOT_EXERCISED =
       Set.of(
-          // Failure counters, covered by ZkDataDirectoriesTest and AdminServerTest.
+          // These failure counters are tested in ZkDataDirectoriesTest and AdminServerTest instead.
           "digest_mismatches_count",
           "snapshot_error_count",
           "snapshot_rate_limited_count",
           "restore_error_count",
           "restore_rate_limited_count",
           "restore_time",
-          // Instantaneous values, or latencies that round to 0 ms on a fast disk. readlatency and
-          // updatelatency count the same events.
+          // These metrics need not increase: they are instantaneous values, or latencies that round
+          // to 0 ms on a fast disk. The readlatency and updatelatency metrics cover the same
+          // requests.
           "outstanding_requests",
           "avg_latency",
           "min_latency",
           "max_latency",
           // A standalone server has no local sessions.
           "local_sessions",
-          // Counts only remote clients; local clients have their own counter.
+          // This metric counts only clients on other hosts, and every client in this test is local.
           "non_mtls_remote_conn_count");
 
   private static final List<String> PREFIXES =
       List.of("avg_", "min_", "max_", "sum_", "p50_", "p95_", "p99_", "p999_");
 
-  /** Gauges whose names look like the components of a summary. */
+  /**
+   * Gauges whose names start with avg_, min_ or max_, and so could be mistaken for values of a
+   * summary metric.
+   */
   private static final Set<String> GAUGES =
       Set.of(
           "avg_latency",
@@ -110,7 +114,7 @@ class MntrMetricsCoverageTest {
       Set<String> reported = new TreeSet<>(mntr(server).keySet());
       reported.removeAll(increased);
       reported.removeAll(NOT_EXERCISED);
-      // checked separately, by name suffix
+      // Per-namespace metrics are checked separately below, by the suffix of their names.
       reported.removeIf(name -> name.endsWith("_per_namespace"));
       assertEquals(
           Set.of(),
@@ -257,7 +261,7 @@ class MntrMetricsCoverageTest {
             }
           },
           "unsuccessful_handshake",
-          // the mntr connection is the local plaintext connection
+          // The plaintext connection that runs mntr increases this counter itself.
           "non_mtls_local_conn_count");
       assertIncreases(
           server,
@@ -494,7 +498,10 @@ class MntrMetricsCoverageTest {
     return unchanged;
   }
 
-  /** Returns the current {@code mntr} values. A summary is represented by its sample count. */
+  /**
+   * Returns the current {@code mntr} values. For a summary metric (avg, min, max, cnt, sum), only
+   * the sample count is returned.
+   */
   private static Map<String, Double> mntr(TestZkServer server) throws IOException {
     String text = "";
     long deadline = System.nanoTime() + TIMEOUT_NANOS;

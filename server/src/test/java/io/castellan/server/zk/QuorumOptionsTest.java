@@ -18,7 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the ensemble options for hierarchical quorums, leaderServes and quorum TLS certificate
  * reloading.
  */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class QuorumOptionsTest {
   @TempDir Path directory;
 
@@ -28,7 +29,10 @@ class QuorumOptionsTest {
     }
   }
 
-  /** Two of five servers form a quorum if each holds the majority of its group's weight. */
+  /**
+   * With hierarchical quorums, two of five servers form a quorum if each of them holds the majority
+   * of the weight in its group.
+   */
   @Test
   void hierarchicalQuorumUsesGroupsAndWeights() throws Exception {
     try (TestEnsemble ensemble =

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests read-only mode on a server that has lost its quorum. */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ReadOnlyModeTest {
   @Test
   void servesReadOnlyClientsWithoutQuorum(@TempDir Path directory) throws Exception {

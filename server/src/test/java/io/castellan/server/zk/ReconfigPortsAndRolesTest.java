@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests reconfigurations that change a running server's ports or role. */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ReconfigPortsAndRolesTest {
   private static final String LOCALHOST = "127.0.0.1";
   @TempDir Path directory;

@@ -45,7 +45,8 @@ final class ScriptedZabFollower implements AutoCloseable {
     ensemble.start(leader);
     electionSocket = withReadTimeout(electionPort.accept());
     electionInput = new DataInputStream(electionSocket.getInputStream());
-    electionInput.skipNBytes(2 * Long.BYTES); // protocol version and server id
+    // Skip the protocol version and the server id of the initial election message.
+    electionInput.skipNBytes(2 * Long.BYTES);
     electionInput.skipNBytes(electionInput.readInt());
     byte[] vote = readVote();
     electionSocket.getOutputStream().write(bytes(writer -> writer.writeBuffer(vote)));
@@ -101,7 +102,8 @@ final class ScriptedZabFollower implements AutoCloseable {
       int type = quorumInput.readInt();
       long zxid = quorumInput.readLong();
       byte[] data = quorumInput.readNBytes(Math.max(0, quorumInput.readInt()));
-      quorumInput.skipNBytes(Integer.BYTES); // the empty list of auth ids
+      // Skip the packet's list of auth ids, which is empty.
+      quorumInput.skipNBytes(Integer.BYTES);
       if (type == expectedType.code()) {
         return QuorumPacket.of(expectedType, zxid, data);
       } else if (type == PacketType.PING.code()) {

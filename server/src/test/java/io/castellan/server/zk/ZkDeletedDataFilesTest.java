@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that no data is lost when files are deleted while the server is running, or zeroed while it
  * is down.
  */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ZkDeletedDataFilesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -38,7 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests an ensemble of Castellan servers over real sockets with the Apache ZooKeeper client. */
-// ZooKeeper.close() throws InterruptedException; each test initializes the ensemble field
+// javac warns because ZooKeeper.close() can throw InterruptedException, and NullAway cannot see
+// that each test initializes the ensemble field.
 @SuppressWarnings({"try", "NullAway.Init"})
 class ZkEnsembleIntegrationTest {
   @TempDir Path directory;
@@ -58,7 +59,7 @@ class ZkEnsembleIntegrationTest {
   }
 
   @Test
-  void electsSecondOfThreeServersStartedInOrder() throws Exception {
+  void serverTwoIsElectedWhenThreeServersStartInIdOrder() throws Exception {
     createEnsemble(3, 0);
     ensemble.start(1);
     ensemble.start(2);
@@ -244,7 +245,7 @@ class ZkEnsembleIntegrationTest {
     long leader = ensemble.awaitLeader();
     byte[] http = bytes("GET / HTTP/1.1\r\nHost: here.example.org\r\n\r\n");
     byte[] longLength = {0, 0, 0, 11, 0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0, 0, 0};
-    // a server id that is not in the configuration
+    // Server id 99 is not in the ensemble's configuration.
     byte[] unknownServerId = {0, 0, 0, 0, 0, 0, 0, 99};
     byte[] ownServerId = {0, 0, 0, 0, 0, 0, 0, (byte) leader};
     byte[] oversizedHello = {-1, -1, -1, -1, -1, -1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 99, 0x7f, 0, 0, 0};
@@ -328,7 +329,7 @@ class ZkEnsembleIntegrationTest {
         }
         TestEnsemble.pause(50);
       } catch (KeeperException.NodeExistsException e) {
-        return; // an earlier attempt succeeded
+        return; // An earlier attempt created the znode before its connection was lost.
       }
     }
   }

@@ -97,7 +97,7 @@ class ZkHalfCloseTest {
     ByteBuf responses =
         Unpooled.wrappedBuffer(client.exchange(server.port(), keys, requests.toByteArray()));
 
-    responses.skipBytes(responses.readInt()); // the connect response
+    responses.skipBytes(responses.readInt()); // Skip the response to the connect request.
     for (int i = 1; i <= xid; i++) {
       ByteBuf response = responses.readSlice(responses.readInt());
       assertEquals(i, response.readInt());

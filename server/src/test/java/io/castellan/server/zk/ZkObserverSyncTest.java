@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests observers that sync from an observer master, and observers that run with syncEnabled=false.
  */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ZkObserverSyncTest {
   private static final long OBSERVER = 4;
 

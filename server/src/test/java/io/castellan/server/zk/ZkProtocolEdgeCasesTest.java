@@ -37,7 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests clients that follow the protocol in unusual ways. */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ZkProtocolEdgeCasesTest {
   private static final int PINGS = 20_000;
   private static final int IDLE_CONNECTIONS = 5000;
@@ -161,7 +162,8 @@ class ZkProtocolEdgeCasesTest {
       for (int i = 0; i < count; i++) {
         String path = root + "/n" + i;
         watcher.exists(
-            // the synchronous exists() below waits for these asynchronous calls
+            // The synchronous exists() call below returns only after these asynchronous calls have
+            // completed.
             path, true, (code, name, context, stat) -> {}, null);
         expected.add("NodeCreated " + path);
       }

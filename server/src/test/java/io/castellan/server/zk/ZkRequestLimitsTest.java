@@ -74,7 +74,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void limitsAuthAclExpansionPerRequest() throws Exception {
+  void limitsSizeOfAclEntriesExpandedFromAuthSchemePerRequest() throws Exception {
     for (int i = 0; i < 100; i++) {
       client.addAuthInfo("digest", ("user" + i + ":secret").getBytes(StandardCharsets.UTF_8));
     }
@@ -113,7 +113,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void limitsQuotaRecountsPerMulti() throws Exception {
+  void rejectsMultiThatRecomputesQuotaUsageTooOften() throws Exception {
     client.multi(List.of(create("/t"), create("/zookeeper/quota/t")));
     client.multi(IntStream.range(0, 2_000).mapToObj(i -> create("/t/" + i)).toList());
     String stats = "/zookeeper/quota/t/zookeeper_stats";
@@ -157,7 +157,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void recursiveWatchesOfEqualPathLengthAreIndependent() throws Exception {
+  void removingRecursiveWatchKeepsWatchOnOtherPathOfSameLength() throws Exception {
     TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
     client.multi(List.of(create("/a"), create("/b")));
     client.addWatch("/a", events, AddWatchMode.PERSISTENT_RECURSIVE);

@@ -65,7 +65,8 @@ class ZkSessionFuzzTest {
       }
       assertServesNewClient(server);
       awaitGauge(server, "zk_outstanding_requests", 0);
-      awaitGauge(server, "zk_num_alive_connections", 1); // the mntr connection itself
+      // The only connection left is the one that runs mntr.
+      awaitGauge(server, "zk_num_alive_connections", 1);
     } catch (Exception | AssertionError e) {
       throw new AssertionError("seed " + seed, e);
     }
@@ -113,7 +114,7 @@ class ZkSessionFuzzTest {
       case 10 -> frame(xid, OpCode.ADD_WATCH, new AddWatch.Request(path, 1)::write);
       case 11 -> frame(-2, OpCode.PING, writer -> {});
       case 12 -> frame(xid, OpCode.MULTI, writer -> multi(writer, path, data));
-      case 13, 14, 15, 16 -> // any opcode, with a body that starts with a path
+      case 13, 14, 15, 16 -> // Send a random opcode with a body that starts with a path.
           frame(
               xid,
               OPERATIONS.get(random.nextInt(OPERATIONS.size())),
@@ -157,7 +158,7 @@ class ZkSessionFuzzTest {
       int index = random.nextInt(frames.size());
       byte[] frame = frames.get(index).clone();
       if (frame.length == 0) {
-        continue; // emptied by an earlier mutation
+        continue; // An earlier mutation truncated this frame to zero bytes.
       }
       switch (random.nextInt(9)) {
         case 0 -> frame[random.nextInt(frame.length)] ^= (byte) (1 << random.nextInt(8));

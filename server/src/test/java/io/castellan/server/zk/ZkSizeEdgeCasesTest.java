@@ -36,7 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests very large multis, ACLs, tree depths and sequence numbers, before and after a restart. */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ZkSizeEdgeCasesTest {
   private static final int OPERATIONS = 100_000;
   private static final int LEVELS = 2000;
@@ -61,7 +62,8 @@ class ZkSizeEdgeCasesTest {
       assertEquals(zxid + 1, response.header().zxid());
       assertEquals(OPERATIONS, Multi.Response.read(response.body()).results().size());
     }
-    // The acknowledged transaction must be readable even with the default jute.maxbuffer.
+    // After a restart with the default jute.maxbuffer, the server must still be able to recover the
+    // large multi that it acknowledged.
     try (TestZkServer server = TestZkServer.start(directory);
         RawZkClient client = connect(server)) {
       assertEquals(OPERATIONS, childCount(client, "/m"));
@@ -106,7 +108,7 @@ class ZkSizeEdgeCasesTest {
       assertEquals(0, client.receive().header().err());
     }
     for (int start = 0; start < 2; start++) {
-      // the first start recovers from the log, the second from a snapshot
+      // The first restart recovers from the transaction log, and the second from a snapshot.
       try (TestZkServer server = TestZkServer.start(directory);
           RawZkClient client = connect(server)) {
         assertEquals(replacementAcl, acl(client));

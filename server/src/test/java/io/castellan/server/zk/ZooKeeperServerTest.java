@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a standalone Castellan server with the Apache ZooKeeper client. */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ZooKeeperServerTest {
   private static final byte[] DATA = "data".getBytes(StandardCharsets.UTF_8);
 

@@ -64,7 +64,9 @@ public final class AdminServerAuthorizer {
       return null;
     }
     List<Id> ids = scheme.authenticate(credentials, clientAddress(call));
-    return ids == null || ids.isEmpty() ? null : ids; // some schemes yield no id
+    // Some schemes, such as ensemble, succeed without producing an id. Treat that as a failed
+    // authentication.
+    return ids == null || ids.isEmpty() ? null : ids;
   }
 
   private String clientAddress(HttpRequestContext call) {

@@ -49,8 +49,8 @@ public final class AdminServerSnapshotCommands {
     this.zxidInSnapshots = zxidInSnapshots;
     this.restorer = restorer;
     this.metrics = context.metrics().admin();
-    // As in Apache ZooKeeper, the interval is in microseconds for snapshot and in milliseconds for
-    // restore.
+    // As in Apache ZooKeeper, the configured rate limit interval is read as microseconds for the
+    // snapshot command and as milliseconds for the restore command.
     this.snapshotLimit =
         new IntervalRateLimiter(
             TimeUnit.MICROSECONDS.toNanos(config.rateLimitInterval()),

@@ -100,8 +100,8 @@ public final class FourLetterCommands {
                 context.resetServerStats();
                 return "Server stats reset.\n";
               });
-      // STMK goes through setTraceMask() once its argument is decoded. A telnet interrupt has no
-      // output.
+      // Neither has output here: stmk is handled by setTraceMask() once its argument is decoded,
+      // and a telnet interrupt gets no response.
       case STMK, TELNET_INTERRUPT -> output.accept("");
     }
   }

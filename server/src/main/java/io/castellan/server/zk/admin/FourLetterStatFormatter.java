@@ -104,8 +104,9 @@ final class FourLetterStatFormatter {
   }
 
   /**
-   * Returns a connection's line without its closing parenthesis. The interest ops are 1 while
-   * requests are being read and 0 after a four-letter word.
+   * Returns a connection's line of {@code stat} or {@code cons} output, without the closing
+   * parenthesis. The number in brackets imitates NIO interest ops: 1 while the server reads
+   * requests, and 0 after a four-letter word.
    */
   private static String connectionPrefix(ZkServerConnectionState client) {
     ZkConnectionStats stats = client.stats();

@@ -39,7 +39,8 @@ final class LegacyMntrFormatter {
       appendLine(text, "open_file_descriptor_count", unix.getOpenFileDescriptorCount());
       appendLine(text, "max_file_descriptor_count", unix.getMaxFileDescriptorCount());
     }
-    if (!release.isFrom(TextRelease.R3_5)) { // ZooKeeper 3.5 removed this metric
+    if (!release.isFrom(TextRelease.R3_5)) {
+      // ZooKeeper 3.5 removed fsync_threshold_exceed_count from the mntr output.
       appendLine(text, "fsync_threshold_exceed_count", context.metrics().txnLog().slowFsyncCount());
     }
     return text.toString();

@@ -5,10 +5,10 @@ import io.castellan.server.metrics.SummaryMetric;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 
 /**
- * Flattens a metrics reading into the name-value pairs that {@code mntr} and the {@code monitor}
- * command report. A summary becomes {@code avg_}, {@code min_}, {@code max_}, {@code cnt_} and
- * {@code sum_} values, plus percentiles for an advanced summary. In a metric set, the key is
- * prefixed to the name.
+ * Flattens the current metric values into the name-value pairs that {@code mntr} and the {@code
+ * monitor} command report. A summary metric becomes {@code avg_}, {@code min_}, {@code max_},
+ * {@code cnt_} and {@code sum_} values, plus percentiles if it tracks them. For a metric that has
+ * one value per key, such as per namespace, the key is prefixed to the metric name.
  */
 final class MntrMetricsFlattener {
   /** Receives the flattened metrics in order. */

@@ -71,8 +71,8 @@ public final class ZkSnapshotRestorer {
   }
 
   /**
-   * Returns a writer whose snapshots can always be restored, regardless of the server's snapshot
-   * configuration.
+   * Returns a snapshot writer whose output the {@code restore} command always accepts, regardless
+   * of the server's snapshot configuration.
    */
   ZkSnapshotPersister writer() {
     return directories::writeSnapshotToSend;
@@ -148,7 +148,9 @@ public final class ZkSnapshotRestorer {
 
     private void store(ByteBuf chunk) throws IOException {
       if (failure != null) {
-        return; // discard the rest of the body so that the client gets the response
+        // Discard the rest of the request body, so that the client can finish sending and read the
+        // response.
+        return;
       }
       FileChannel channel = out;
       if (channel == null) {

@@ -32,7 +32,8 @@ final class AuditLogLineBuilder {
     for (Id id : identities) {
       if (id.scheme().equals("ip")) {
         ip = id.id();
-      } else if (!id.scheme().equals("super")) { // the super id is not a user name
+      } else if (!id.scheme().equals("super")) {
+        // Ids of the super scheme are omitted because they are not user names.
         names.append(nameOf(id)).append(',');
       }
     }
@@ -70,7 +71,9 @@ final class AuditLogLineBuilder {
       entries.append(JuteNullStringMarker.printable(entry.id().id())).append(':');
       entries.append(permissionLetters(entry.perms()));
       if (entries.length() > MAX_VALUE_LENGTH) {
-        break; // with() truncates the value anyway
+        // Stop early, because the ACL text is truncated to MAX_VALUE_LENGTH in the audit line
+        // anyway.
+        break;
       }
     }
     return with("acl", entries.toString());

@@ -13,7 +13,10 @@ import java.util.Map;
  * of work. Owned by one thread.
  */
 public final class ZnodeAclDecisionCache {
-  /** Up to this many (ACL entry, id) pairs, a scan is cheaper than a cache lookup. */
+  /**
+   * If the number of ACL entries times the number of client ids is at most this value, scanning the
+   * ACL is cheaper than a cache lookup.
+   */
   private static final int MAX_UNCACHED_PAIRS = 16;
 
   private final ZkAclChecker aclChecker;

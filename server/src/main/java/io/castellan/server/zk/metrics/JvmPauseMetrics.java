@@ -12,7 +12,10 @@ public final class JvmPauseMetrics {
     pauseMs = registry.summary("jvm_pause_time_ms", SummaryMetric.Detail.ADVANCED);
   }
 
-  /** Records the length of a pause, which is usually zero. */
+  /**
+   * Records how much longer than requested one sleep of the JVM pause monitor took, which is
+   * usually zero.
+   */
   public void onPause(long ms) {
     pauseMs.add(ms);
   }

@@ -43,7 +43,8 @@ public final class ZkRequestProcessingMetrics {
     sessionsExpired = registry.counter("stale_sessions_expired");
     connectRequests = registry.counter("connection_request_count");
     connectionsLost = registry.counter("connection_drop_count");
-    // Apache ZooKeeper exposes this server statistic as a gauge.
+    // auth_failed_count is a counter, but it is registered as a gauge because Apache ZooKeeper
+    // exposes it as one.
     authFailures = registry.unlistedCounter();
     registry.gauge("auth_failed_count", authFailures::value);
     queueSize = registry.summary("prep_processor_queue_size", BASIC);

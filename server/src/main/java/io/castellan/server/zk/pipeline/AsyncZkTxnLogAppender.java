@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * FsyncLatencyTracker}.
  */
 final class AsyncZkTxnLogAppender {
-  /** The number of writes that can be applied in the time it takes to wake another thread. */
+  /**
+   * The largest fsynced batch that the fsyncing thread applies to the data tree itself. Applying
+   * this many writes takes about as long as waking the ensemble lane's thread.
+   */
   private static final int MAX_INLINE_APPLY = 16;
 
   private final Lane ensemble;
@@ -47,7 +50,10 @@ final class AsyncZkTxnLogAppender {
     txnlog.onDrained(this::fsync);
   }
 
-  /** Queues a transaction for the next hand-off. Called on the ensemble lane. */
+  /**
+   * Queues a transaction to be passed to the txnlog lane with the next batch. Called on the
+   * ensemble lane.
+   */
   void append(LoggedTxn txn) {
     queuedTxns.add(txn);
   }
@@ -114,8 +120,9 @@ final class AsyncZkTxnLogAppender {
   }
 
   /**
-   * Has the calling event loop run the txnlog lane after it finishes reading, so that one fsync
-   * covers all its writes and no thread is woken.
+   * Makes the calling event loop run the txnlog lane's tasks itself once it has finished reading
+   * from its sockets. One fsync then covers all writes that it has read, and no other thread has to
+   * be woken.
    */
   private void fsyncInline(Runnable task, Executor inlineExecutor) {
     txnlog.enqueue(task);
@@ -151,7 +158,8 @@ final class AsyncZkTxnLogAppender {
     boolean applyInline =
         count <= MAX_INLINE_APPLY && txnlog.depth() < GroupCommitPolicy.FULL_BATCH;
     if (applyInline) {
-      // applying a small batch on this thread is cheaper than waking the ensemble lane's thread
+      // Applying a small batch of transactions on this thread is cheaper than waking the ensemble
+      // lane's thread.
       ensemble.executeInline(task);
     } else {
       ensemble.execute(task);

@@ -36,7 +36,9 @@ public final class ContainerManager {
 
   private void checkContainers() {
     if (!pipeline.isServing() || !pipeline.role().expiresSessions()) {
-      start(); // only the leader deletes nodes
+      // Only a leader or a standalone server deletes container and TTL znodes, so just schedule the
+      // next check.
+      start();
       return;
     }
     checkNextSlice(pipeline.tree().containerAndTtlPaths().iterator(), config.limitPerCheck());

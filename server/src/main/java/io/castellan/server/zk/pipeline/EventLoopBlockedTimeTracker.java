@@ -3,9 +3,9 @@ package io.castellan.server.zk.pipeline;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures how long event loops were blocked while running a borrowed lane. The lane's holder
- * records each interval, and one other thread collects the sum. Intervals below 100 ms are ignored,
- * however many there are.
+ * Measures how long event loops were blocked while they ran a lane's tasks, such as an fsync, on
+ * their own thread. The thread that is running the lane records each interval, and one other thread
+ * collects the sum. Intervals below 100 ms are ignored, however many there are.
  */
 final class EventLoopBlockedTimeTracker {
   private static final long MIN_BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -15,13 +15,19 @@ final class EventLoopBlockedTimeTracker {
   private volatile long totalNanos;
   private long takenNanos;
 
-  /** Marks the start of a blocking operation. Called by the lane's holder. */
+  /**
+   * Marks the start of a blocking operation. Called by the thread that is currently running the
+   * lane.
+   */
   void begin(long nowNanos) {
     sinceNanos = nowNanos;
   }
 
-  /** Marks the end of a blocking operation. Called by the lane's holder. */
-  @SuppressWarnings("NonAtomicVolatileUpdate") // only the lane's current holder writes it
+  /**
+   * Marks the end of a blocking operation. Called by the thread that is currently running the lane.
+   */
+  // Only the thread that is currently running the lane writes totalNanos.
+  @SuppressWarnings("NonAtomicVolatileUpdate")
   void end(long nowNanos) {
     long tookNanos = nowNanos - sinceNanos;
     if (tookNanos >= MIN_BLOCKED_NANOS) {
@@ -34,8 +40,8 @@ final class EventLoopBlockedTimeTracker {
    * Returns the blocked nanoseconds since the last call, including an interval that is still open.
    */
   long take(long nowNanos) {
-    // read totalNanos first, so that an interval that ends between the two reads is counted by the
-    // next call
+    // Read totalNanos before sinceNanos. A blocked interval that ends between the two reads is then
+    // counted by the next call, and never twice.
     long total = totalNanos;
     long since = sinceNanos;
     if (since != NOT_BLOCKED && nowNanos - since >= MIN_BLOCKED_NANOS) {

@@ -7,8 +7,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * The callbacks of writes that have not been applied yet. Locally planned writes are matched by
- * zxid, and writes forwarded to the leader by session and cxid. Owned by the ensemble lane.
+ * The callbacks of writes that have not been applied yet. Writes that this server prepared itself
+ * are matched by zxid, and writes forwarded to the leader by session and cxid. Owned by the
+ * ensemble lane.
  */
 final class PendingZkWriteCallbacks {
   private final Deque<PlannedWrite> planned = new ArrayDeque<>();
@@ -38,7 +39,9 @@ final class PendingZkWriteCallbacks {
     }
   }
 
-  /** Fails all pending requests when the role ends. */
+  /**
+   * Fails all pending requests when this server's current role, such as leader or follower, ends.
+   */
   void clear() {
     List<PlannedWrite> lost = List.copyOf(planned);
     planned.clear();

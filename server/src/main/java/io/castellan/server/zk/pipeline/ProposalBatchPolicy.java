@@ -5,11 +5,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when a leader sends its planned writes. Every batch, however small, costs each server an
- * fsync and several thread wake-ups. Owned by the ensemble lane.
+ * Decides when a leader sends the writes that it has prepared as a batch of proposals. Every batch,
+ * however small, costs each server an fsync and several thread wake-ups. Owned by the ensemble
+ * lane.
  *
  * <p>As in Nagle's algorithm, writes are held while the previous batch is uncommitted. They are
- * then held until each session in that batch has submitted as many writes again, which both
+ * then held until each session has submitted as many new writes as it had in that batch, which both
  * synchronous and pipelining clients do promptly. No write is held longer than two milliseconds
  * after the previous batch was sent, and a single synchronous client never waits.
  *
@@ -27,10 +28,13 @@ final class ProposalBatchPolicy {
   private long sentNanos;
   private long committedZxid;
 
-  /** The number of planned but unsent writes per session. */
+  /** The number of writes per session that the leader has prepared but not yet proposed. */
   private Map<Long, Integer> planned = new HashMap<>();
 
-  /** The number of writes still expected from each session of the previous batch. */
+  /**
+   * For each session that had writes in the previous batch, how many more writes the next batch
+   * waits for.
+   */
   private Map<Long, Integer> expectedWrites = new HashMap<>();
 
   ProposalBatchPolicy() {
@@ -54,13 +58,14 @@ final class ProposalBatchPolicy {
     expectedWrites.computeIfPresent(sessionId, (session, count) -> count == 1 ? null : count - 1);
   }
 
-  /** Returns whether the transaction is planned but not yet sent. */
+  /** Returns whether the leader has prepared the transaction but not yet sent its proposal. */
   boolean isHeld(long zxid) {
     return zxid >= firstPlannedZxid;
   }
 
   /**
-   * Returns how much longer to hold the planned writes; 0 or less means send now.
+   * Returns how much longer to delay the proposals of the prepared writes; 0 or less means send
+   * now.
    *
    * @param nowNanos the monotonic clock
    */
@@ -72,7 +77,7 @@ final class ProposalBatchPolicy {
   }
 
   /**
-   * Records that all planned writes were sent.
+   * Records that the proposals of all prepared writes were sent.
    *
    * @param nowNanos the monotonic clock
    */

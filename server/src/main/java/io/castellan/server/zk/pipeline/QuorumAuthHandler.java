@@ -132,12 +132,14 @@ final class QuorumAuthHandler extends ByteToMessageDecoder {
       out.add(hello);
       hello = null;
     }
-    context.pipeline().remove(this); // removal forwards any bytes already read
+    // Removing this decoder passes any bytes already read to the next handler.
+    context.pipeline().remove(this);
   }
 
   /**
-   * Forwards the held election hello when the connection closes and SASL is optional. A peer that
-   * only asks this server to connect back closes right after its hello, without authenticating.
+   * If SASL is optional, passes on the peer's buffered initial election message when the connection
+   * closes. A peer that only wants this server to connect back closes right after that message,
+   * without authenticating.
    */
   @Override
   protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out)

@@ -31,7 +31,10 @@ final class ZabMessageAndTxnFlusher {
     batchPolicy.reset();
   }
 
-  /** Queues a locally planned transaction for the log. Its proposals are queued afterwards. */
+  /**
+   * Queues a transaction that this server has prepared for the transaction log. The caller queues
+   * the proposals for it afterwards.
+   */
   void log(LoggedTxn txn) {
     log.append(txn);
     if (actionExecutor != null) {
@@ -40,7 +43,8 @@ final class ZabMessageAndTxnFlusher {
   }
 
   /**
-   * Returns whether a locally planned transaction and its proposals are being held for batching.
+   * Returns whether a transaction that this server has prepared, and the proposals for it, are
+   * being delayed to form a larger batch.
    */
   boolean isHeldForBatching(long zxid) {
     return batchPolicy.isHeld(zxid);
@@ -70,8 +74,8 @@ final class ZabMessageAndTxnFlusher {
   }
 
   /**
-   * Clears the timer flag. Running this task wakes the lane, which re-evaluates the held batch once
-   * its queue is drained.
+   * Called when the batching delay ends. It only clears a flag: running any task wakes the lane,
+   * which then checks whether to send the delayed proposals.
    */
   private void onTimer() {
     timerScheduled = false;

@@ -36,8 +36,8 @@ final class ZkSessionExpirer {
   }
 
   private void schedule(long nowMs) {
-    // Session deadlines are multiples of the tick on the same clock, so this wakes exactly at a
-    // deadline.
+    // Session deadlines are multiples of tickTime on the same clock, so the next check runs exactly
+    // when sessions can expire.
     long tickMs = sessions.tickMs();
     long delayMs = tickMs - Math.floorMod(nowMs, tickMs);
     lane.schedule(delayMs, () -> expire(nowMs + delayMs));

@@ -131,7 +131,8 @@ public final class ZkWritePipeline {
   /** Submits a write. The callback runs once the write is applied to the tree. */
   public void propose(ZkWriteRequest request, ZkWriteCallback callback) {
     if (!serving) {
-      callback.onLost(); // the server is about to close the client's connection
+      // The server has stopped serving and is about to close the client's connection.
+      callback.onLost();
       return;
     }
     List<ZabAction> newActions = role.onRequest(request, lane.clock().wallClockMs());
@@ -151,7 +152,8 @@ public final class ZkWritePipeline {
    */
   public void closeSession(TrackedZkSession session, int cxid, ZkWriteCallback callback) {
     if (!serving) {
-      // nothing would be proposed, and a session marked as closing never expires
+      // While the server is not serving, it cannot propose closeSession. Do not mark the session as
+      // closing, because it would then never expire.
       callback.onLost();
       return;
     }
@@ -293,13 +295,16 @@ public final class ZkWritePipeline {
    * @param next runs after the follow-up
    */
   public void onLogLane(Supplier<Runnable> diskTask, Runnable next) {
-    // flush held proposals first; a reconfig also needs this, because the next leader must have
-    // every proposal
+    // First send the proposals that are delayed for batching. A reconfig also relies on this,
+    // because the next leader must have every proposal.
     flusher.flushAll();
     logAppender.runAfterFsync(diskTask, next);
   }
 
-  /** Returns whether a locally planned transaction and its proposal are being held for batching. */
+  /**
+   * Returns whether a transaction that this server has prepared, and the proposal for it, are being
+   * delayed to form a larger batch.
+   */
   public boolean isHeldForBatching(long zxid) {
     return flusher.isHeldForBatching(zxid);
   }
@@ -388,7 +393,9 @@ public final class ZkWritePipeline {
             .onSessionRevalidated(revalidated.sessionId(), revalidated.valid());
       } else if (actionExecutor != null
           && !actionExecutor.begin(action, this::executePendingActions)) {
-        return; // the action is asynchronous; its completion resumes the queue
+        // This Zab action completes asynchronously, and its callback then executes the remaining
+        // actions.
+        return;
       }
     }
     executingActions = false;
@@ -453,7 +460,8 @@ public final class ZkWritePipeline {
 
   private void takeSnapshot() {
     if (executingActions) {
-      return; // the tree may be about to be replaced, so leave it to the next snapshot
+      // A pending Zab action may be about to replace the data tree, so skip this snapshot.
+      return;
     }
     snapshots.take(snapshotImage());
   }

@@ -41,7 +41,10 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   interface Listener {
     void onElected(ZabElectionResult result);
 
-    /** Called if this server was elected but lost its votes before it was established. */
+    /**
+     * Called if this server won the election but lost its supporters' votes before it became the
+     * established leader.
+     */
     void onElectionAbandoned();
 
     /** Called once a newer config has been adopted, after which the election must restart. */
@@ -99,8 +102,8 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   }
 
   /**
-   * Returns whether a server was LOOKING at or after {@code sinceMs}. A real voter is always
-   * LOOKING before it connects to a leader.
+   * Returns whether a server was in the LOOKING state at or after {@code sinceMs}. A genuine voting
+   * member is always LOOKING before it connects to a leader.
    */
   boolean wasLookingSince(long serverId, long sinceMs) {
     return election.wasLookingSince(serverId, sinceMs);
@@ -130,8 +133,8 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   @Override
   public void onMessage(long from, ElectionMessage message) {
     if (!started) {
-      // Dropping the notification is safe: the port opens just before the first election, and
-      // LOOKING servers resend.
+      // The first election has not started yet. Dropping the notification is safe, because that
+      // election starts shortly and LOOKING servers resend their votes.
       return;
     }
     if (isLooking() && !adopting) {
@@ -169,7 +172,9 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
 
   private void execute(FastLeaderElectionOutput output, BiConsumer<Long, ElectionMessage> sender) {
     if (stopped || adopting) {
-      return; // the other servers resend their votes once the election restarts
+      // Send nothing while stopped or while adopting a newer config. The other servers resend their
+      // votes once the election restarts.
+      return;
     }
     output
         .notifications()

@@ -92,7 +92,7 @@ final class LearnerToLeaderConnector {
 
   private void connect(Attempt attempt) {
     if (attempt.generation != generation) {
-      return; // cancelled or superseded
+      return; // This connection attempt was cancelled or replaced by a newer one.
     }
     long remainingMs = attempt.deadlineMs - lane.clock().monotonicMs();
     if (remainingMs <= 0 || attempt.count >= MAX_ROUNDS * attempt.addresses.size()) {

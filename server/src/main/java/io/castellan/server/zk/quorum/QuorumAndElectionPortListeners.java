@@ -58,7 +58,8 @@ final class QuorumAndElectionPortListeners {
    * @throws IOException if a port cannot be bound
    */
   void open(ServerLine localServer, int retries) throws IOException {
-    // bind the election port first, because that call retries until the host name resolves
+    // Bind the election port first, because only that bind retries until this server's host name
+    // resolves.
     election.open(listenAddresses(localServer, Address::electionPort), retries);
     quorum.listenAt(listenAddresses(localServer, Address::quorumPort));
     quorum.listenForObserversAt(observerMasterAddresses(localServer));

@@ -63,7 +63,7 @@ public final class QuorumPeerDiskStateManager {
     return store.epochs().foreignDataError(epoch);
   }
 
-  /** Returns the state with which this server assumes a role. */
+  /** Returns the epochs and zxids with which this server starts as leader, follower or observer. */
   PeerEpochAndZxidState diskState(long serverId) {
     return new PeerEpochAndZxidState(
         serverId,
@@ -117,12 +117,16 @@ public final class QuorumPeerDiskStateManager {
     pipeline.onLogLane(() -> QuorumPeerDiskStateManager::noOp, next);
   }
 
-  /** The empty follow-up for an action that only needs the fsync. */
+  /**
+   * Does nothing. It is the completion step of a disk task whose only purpose is to wait for an
+   * fsync.
+   */
   private static void noOp() {}
 
   /**
-   * Runs a task that replaces files after any snapshot in progress has finished. Otherwise that
-   * snapshot could appear after its state was discarded.
+   * Waits for any snapshot in progress to finish, then runs a task that replaces data files.
+   * Otherwise that snapshot could be written to disk after the state it contains had been
+   * discarded.
    */
   private void afterSnapshots(Supplier<Runnable> diskTask, Runnable next) {
     Lane lane = pipeline.lane();
@@ -131,8 +135,8 @@ public final class QuorumPeerDiskStateManager {
   }
 
   /**
-   * Truncates the history and reloads the tree, on the txnlog lane. Returns the follow-up that
-   * swaps the tree in on the ensemble lane.
+   * Truncates the transaction log and reloads the data tree, on the txnlog lane. Returns a task
+   * that installs the reloaded tree on the ensemble lane.
    */
   private Runnable truncate(long zxid) {
     log.info("Truncating the transaction log on TRUNC from the leader zxid={}", Zxid.hex(zxid));
@@ -142,8 +146,8 @@ public final class QuorumPeerDiskStateManager {
   }
 
   /**
-   * Replaces the data on disk with the snapshot, on the txnlog lane. Returns the follow-up that
-   * swaps the tree in on the ensemble lane.
+   * Replaces the data on disk with the leader's snapshot, on the txnlog lane. Returns a task that
+   * installs the new data tree on the ensemble lane.
    */
   private Runnable install(ZkSnapshotState image) {
     log.info(

@@ -96,7 +96,7 @@ final class QuorumPortTransport implements AutoCloseable {
             maxPacketBytes,
             connectionListener);
     if (kind != ZabConnection.Kind.TO_LEADER) {
-      // This option has no effect on platforms other than Linux.
+      // TCP_NOTSENT_LOWAT has no effect on platforms other than Linux.
       channel.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
     }
     channel.pipeline().addLast(new ChunkedWriteHandler(), connection);

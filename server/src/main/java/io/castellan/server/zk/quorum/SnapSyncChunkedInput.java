@@ -48,7 +48,8 @@ final class SnapSyncChunkedInput implements ChunkedInput<ByteBuf> {
   /** Deprecated overload that the interface still requires. */
   @Override
   @Deprecated
-  @SuppressWarnings("InlineMeSuggester") // only Netty calls it
+  // Only Netty calls this deprecated method, so there are no callers to migrate.
+  @SuppressWarnings("InlineMeSuggester")
   public @Nullable ByteBuf readChunk(ChannelHandlerContext context) {
     return readChunk(context.alloc());
   }

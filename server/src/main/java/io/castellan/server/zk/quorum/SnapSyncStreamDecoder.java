@@ -60,7 +60,7 @@ final class SnapSyncStreamDecoder {
   @Nullable ZkSnapshotState decode(ByteBuf in) {
     JuteReader reader = new JuteReader(in, maxLengthBytes);
     while (part != Part.DONE && decodeNext(in, reader)) {
-      // each call decodes one record
+      // The loop condition does the work: each call to decodeNext decodes one record.
     }
     if (part != Part.DONE) {
       return null;

@@ -155,7 +155,7 @@ final class ConnectRequestHandler {
   private void attach(long id, int timeoutMs, @Nullable Boolean readOnly, ResponseSlot reply) {
     TrackedZkSession session = ensemble.sessions().find(id);
     if (session == null) {
-      reply.close(); // another connection has closed the session meanwhile
+      reply.close(); // Another connection has closed this session in the meantime.
       return;
     }
     ensemble.sessions().updateTimeout(session, timeoutMs, clients.nowMs());

@@ -107,8 +107,8 @@ final class RequestThrottler {
             && queued.waitedMs(nowNanos) > config.maxWaitMs()
             && request.op() != OpCode.PING
             && request.op() != OpCode.CLOSE_SESSION
-            // a request that is already rejected keeps its own error, which may close the
-            // connection
+            // A request that was already rejected, such as an unknown opcode, keeps that error
+            // instead of THROTTLEDOP, because that error may have to close the connection.
             && !(request.handler() instanceof ZkRejectedRequestHandler);
     if (overdue) {
       metrics.onThrottledOp();

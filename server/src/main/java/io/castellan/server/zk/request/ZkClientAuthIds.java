@@ -20,9 +20,12 @@ final class ZkClientAuthIds {
   enum Result {
     AUTHENTICATED,
     FAILED,
-    /** The client named another ensemble. */
+    /** The client's {@code ensemble} auth request named a different ensemble than this one. */
     WRONG_ENSEMBLE,
-    /** The connection would have too many identities, or too long ones. */
+    /**
+     * Adding the new ids would exceed the limit on the number or length of the connection's auth
+     * ids.
+     */
     LIMIT_EXCEEDED
   }
 
@@ -50,7 +53,8 @@ final class ZkClientAuthIds {
   Result authenticate(String schemeName, byte @Nullable [] credentials) {
     ZkAuthScheme scheme = config.acls().schemes().find(schemeName);
     if (scheme instanceof X509AuthScheme) {
-      // The TLS handshake has verified the certificate and added its subject.
+      // An x509 auth request adds nothing: the TLS handshake has already verified any client
+      // certificate and added its subject as an id.
       boolean hasCertificate = ids.stream().anyMatch(id -> id.scheme().equals(X509AuthScheme.NAME));
       return hasCertificate ? Result.AUTHENTICATED : Result.FAILED;
     }

@@ -28,7 +28,10 @@ public final class ZkConnectionStats {
     }
   }
 
-  /** Counts a tick and returns the number of ticks since the last request. */
+  /**
+   * Records that one more tickTime has passed, and returns the number of ticks since this
+   * connection's last request.
+   */
   int onTick() {
     return ++idleTicks;
   }

@@ -55,7 +55,10 @@ public final class ZkOutstandingRequestCounter {
     }
   }
 
-  /** Makes the completions visible to other threads. Called on the ensemble lane once per drain. */
+  /**
+   * Makes the count of completed requests visible to other threads. Called on the ensemble lane
+   * each time it has emptied its task queue.
+   */
   public void publish() {
     if (publishedCompleted != completed) {
       publishedCompleted = completed;

@@ -76,7 +76,9 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
     clockIsStale = true;
   }
 
-  /** Returns the monotonic time, which is read once per drain of the lane's queue. */
+  /**
+   * Returns the monotonic time. The clock is read once for each batch of tasks that the lane runs.
+   */
   long nowNanos() {
     if (clockIsStale) {
       nowNanos = ensemble.lane().clock().nanoTime();

@@ -74,8 +74,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     record InFlightWrite(ZkClientRequest request) implements PendingEntry {}
 
     /**
-     * A request that waits for the entry before it: a read, or any request while the session is
-     * being created.
+     * A request that waits for the preceding pending request: a read, or any request that arrives
+     * while the session is being created.
      *
      * @param sessionClosing whether the session was already closing when the request arrived
      */
@@ -471,7 +471,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     }
   }
 
-  // the body was decoded by request.handler(), so its type matches
+  // The unchecked cast is safe, because request.handler() decoded this request body and so accepts
+  // its type.
   @SuppressWarnings("unchecked")
   private ZkResponseBody invokeHandler(ZkClientRequest request) {
     try {
@@ -489,7 +490,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     }
   }
 
-  // the body was decoded by request.handler(), so its type matches
+  // The unchecked cast is safe, because request.handler() decoded this request body and so accepts
+  // its type.
   @SuppressWarnings("unchecked")
   private static ZkResponseBody invokeHandler(ZkClientRequest request, PreparedZkTxn prepared) {
     return ((ZkWriteRequestHandler<Object>) request.handler())
@@ -522,7 +524,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     } else {
       request.reply().send(response);
     }
-    finish(request); // must be last because it may dispatch the next throttled request
+    // Call finish() last, because it may start the next request that is waiting in the throttle.
+    finish(request);
   }
 
   private void finish(ZkClientRequest request) {
@@ -568,7 +571,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
         }
       }
       pending.removeIf(PendingEntry.QueuedRead.class::isInstance);
-      reads.forEach(read -> finish(read.request)); // may release throttled requests
+      // Finishing these reads may start requests that are waiting in the throttle.
+      reads.forEach(read -> finish(read.request));
     }
   }
 
@@ -696,7 +700,8 @@ public final class ZkServerConnectionState implements ServerWatcher {
     sentFourLetterWord = true;
     stats.onReceived(0);
     clients.stats().onReceived();
-    // the command's output counts as a sent packet only in the server-wide statistics
+    // The four-letter word's output counts as a sent packet in the server-wide statistics, but not
+    // in this connection's.
     clients.stats().onEventSent();
   }
 

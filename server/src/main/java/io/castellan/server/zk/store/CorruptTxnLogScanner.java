@@ -39,8 +39,8 @@ public final class CorruptTxnLogScanner {
   long find(long from, long zxid) {
     long position = from;
     while (position + TxnLogFormat.OVERHEAD_BYTES + TxnHeader.BYTES <= file.size()) {
-      // The lower half of the checksum field is never 0, so an entry starts at most 7 bytes before
-      // a non-zero byte.
+      // Skip runs of zeros. An entry starts with an 8-byte checksum field that is never all zeros,
+      // so it can start at most 7 bytes before a non-zero byte.
       long nonZero = firstNonZero(position + Integer.BYTES, file.size());
       if (nonZero < 0) {
         return -1;
@@ -71,7 +71,8 @@ public final class CorruptTxnLogScanner {
 
   private boolean isValidEntry(long position, long zxid) {
     ByteBuf prefix = file.slice(position, TxnLogFormat.PREFIX_BYTES);
-    // An Adler-32 fills the lower half of the checksum field only, and is never 0.
+    // In a valid entry, the upper four bytes of the 8-byte checksum field are 0, and the lower four
+    // hold an Adler-32, which is never 0.
     if (prefix == null || prefix.getInt(0) != 0 || prefix.getInt(Integer.BYTES) == 0) {
       return false;
     }

@@ -74,7 +74,8 @@ public final class DeletedZkDataFileMonitor {
       checksSinceLoss = 0;
       return;
     }
-    // A snapshot can fail, or miss transactions that are not committed yet, so retry with backoff.
+    // Request a snapshot to replace the deleted files, and repeat with backoff, because a snapshot
+    // can fail or miss transactions that are not committed yet.
     checksSinceLoss++;
     if (Long.bitCount(checksSinceLoss) == 1
         || checksSinceLoss % MAX_CHECKS_BETWEEN_SNAPSHOTS == 0) {

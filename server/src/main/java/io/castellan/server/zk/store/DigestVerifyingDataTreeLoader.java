@@ -59,7 +59,8 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
     try {
       tree.loadNode(path, data, acl, stat);
     } catch (IllegalArgumentException e) {
-      // for example, a flipped bit made the parent path unknown
+      // The snapshot is corrupt. For example, a flipped bit in the path can make the znode's parent
+      // unknown.
       JuteException damaged = new JuteException("node " + path + ": " + e.getMessage());
       damaged.initCause(e);
       throw damaged;

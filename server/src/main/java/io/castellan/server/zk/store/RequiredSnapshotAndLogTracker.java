@@ -19,10 +19,13 @@ final class RequiredSnapshotAndLogTracker {
   private static final Logger log = LoggerFactory.getLogger(RequiredSnapshotAndLogTracker.class);
   private static final long STILL_OPEN = Long.MAX_VALUE;
 
-  /** Holds {@link #lostThroughZxid} as a decimal number; exists only after a log was lost. */
+  /**
+   * The name of the file that holds {@link #lostThroughZxid} as a decimal number. The file exists
+   * only after a transaction log was lost.
+   */
   private static final String GAP_FILE = "castellan.log-gap";
 
-  /** An upper bound for the zxids in each log. */
+  /** For each transaction log file, an upper bound on the zxids that it contains. */
   private final Map<Path, Long> lastZxids = new HashMap<>();
 
   private ZkDataDirLayout.@Nullable ZxidFile snapshot;
@@ -89,9 +92,11 @@ final class RequiredSnapshotAndLogTracker {
   }
 
   /**
-   * Records a gap in the logs for later runs, before the snapshot that lets them start despite it.
-   * The logs do not show a gap at the end of an epoch, so a DIFF sync would skip its transactions.
-   * Not synchronized: the txnlog lane must not wait for this fsync.
+   * Writes to disk the zxid up to which transaction logs have been lost, so that it is known after
+   * a restart. Call this before writing the snapshot that lets the server restart without those
+   * logs. Transactions missing at the end of an epoch leave no visible zxid gap, so a DIFF sync
+   * would otherwise skip them. Not synchronized, because the txnlog lane must not wait for this
+   * fsync.
    */
   void storeGap(ZkDataDirLayout layout) {
     long zxid = lostThroughZxid();
@@ -101,8 +106,9 @@ final class RequiredSnapshotAndLogTracker {
   }
 
   /**
-   * Reads the zxid from the gap file, or 0 if there is no file. A corrupt file yields {@link
-   * Long#MAX_VALUE}, because the gap may then be anywhere.
+   * Reads the zxid up to which transaction logs were lost, or 0 if no loss was recorded. If the
+   * file that records it is corrupt, returns {@link Long#MAX_VALUE}, because the gap in the logs
+   * may then be anywhere.
    */
   private static long readGap(ZkDataDirLayout layout) {
     CheckpointFile file = gapFile(layout);

@@ -22,12 +22,15 @@ import java.util.function.BooleanSupplier;
 final class ThrottledFileOutput extends OutputStream {
   private static final int STEP_BYTES = 1 << 19;
 
-  /** The minimum duration of a step and its pause while no caller is waiting. */
+  /**
+   * The minimum time for writing one chunk plus the pause after it. It limits the write rate while
+   * no caller is waiting for the file.
+   */
   private static final long MIN_BACKGROUND_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   /**
-   * The pause limit. If a step takes longer, the disk is so busy that a longer pause would not
-   * help.
+   * The maximum pause after writing a chunk. If the write takes longer than this, the disk is so
+   * busy that a longer pause would not help.
    */
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

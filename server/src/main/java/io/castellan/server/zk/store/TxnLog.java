@@ -63,7 +63,10 @@ public final class TxnLog implements ZkTxnLogWriter {
   private long fileSize;
   private long zeroedUntil;
 
-  /** Where the entries of the open file ended at the last truncation check or first write. */
+  /**
+   * The end position of the entries in the open log file when it was last checked for truncation by
+   * another process, or after its first write.
+   */
   private long checkedPosition;
 
   private boolean truncated;
@@ -339,7 +342,8 @@ public final class TxnLog implements ZkTxnLogWriter {
     long end = current.position() + bytes;
     if (end > zeroedUntil) {
       if (zeroedUntil > 0) {
-        // the write rate is high enough to justify preallocating the next file
+        // The log has outgrown its first zero-filled region, so the write rate is high enough to
+        // justify preallocating the next log file.
         requestNextFile(TYPICAL_FILE_BYTES);
       }
       zeroedUntil = Math.min(end + ZEROED_BYTES, fileSize);

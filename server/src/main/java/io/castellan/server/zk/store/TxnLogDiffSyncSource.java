@@ -25,8 +25,8 @@ public final class TxnLogDiffSyncSource {
   private final LongSupplier lostThroughZxid;
 
   /**
-   * Learners below this zxid are not synced from the logs, because a read failed somewhere before
-   * it.
+   * A learner whose last zxid is below this value is not synced from the transaction logs, because
+   * reading the logs failed somewhere before this zxid.
    */
   private long unreadableBeforeZxid;
 

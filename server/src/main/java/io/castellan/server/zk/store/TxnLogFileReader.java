@@ -144,8 +144,8 @@ public final class TxnLogFileReader implements AutoCloseable {
   }
 
   /**
-   * Returns the end of the last valid entry: 16 if there is none, and 0 if the header is
-   * incomplete.
+   * Returns the file position after the last valid entry. That is the header size (16 bytes) if
+   * there is no valid entry, and 0 if the header is incomplete.
    */
   public long endOfEntries() {
     return position;
@@ -185,7 +185,8 @@ public final class TxnLogFileReader implements AutoCloseable {
     int magic = header.getInt(0);
     int version = header.getInt(Integer.BYTES);
     if (magic == 0 && version == 0) {
-      // The directory entry and the file size reached the disk before the header did.
+      // The header is all zeros: a crash occurred after the file's directory entry and size reached
+      // the disk, but before its header did.
       position = 0;
       ended = true;
       tailProblem = "log header: 0 (expected: 0x5a4b4c47)";

@@ -31,7 +31,8 @@ final class TxnLogTailingReader implements AutoCloseable {
   @Nullable ByteBuf next() {
     ByteBuf txnBytes = read();
     while (txnBytes == null) {
-      // Look for a later file before re-reading: if one exists, the current file is final.
+      // Look for a newer log file before re-reading the current one. If a newer file exists,
+      // nothing more is appended to the current one, so the re-read cannot miss an entry.
       ZkDataDirLayout.ZxidFile later = nextFile();
       open(file, position);
       txnBytes = read();

@@ -82,8 +82,8 @@ final class TxnLogTornWriteDetector {
    */
   private boolean hasZeroedSector(long from, long until) {
     long end = from - from % TxnLogFormat.SECTOR_BYTES + TxnLogFormat.SECTOR_BYTES;
-    // Eight leading zeros prove that the entry was zeroed: the upper half of the checksum field is
-    // always 0, but the checksum never is.
+    // If the entry starts with eight zero bytes, it was zeroed: a valid entry starts with an 8-byte
+    // checksum field whose lower half is never 0.
     if (end - from >= Long.BYTES && end <= until && scanner.firstNonZero(from, end) < 0) {
       return true;
     }
@@ -110,7 +110,9 @@ final class TxnLogTornWriteDetector {
     try {
       LoggedTxn.read(reader);
     } catch (JuteException e) {
-      return false; // perhaps from a newer release, so the marker cannot be located
+      // The entry cannot be decoded, perhaps because a newer release wrote it, so the batch marker
+      // after its last field cannot be located.
+      return false;
     }
     int mark = length - TxnLogFormat.MARKER_BYTES;
     return reader.remaining() == TxnLogFormat.MARKER_BYTES

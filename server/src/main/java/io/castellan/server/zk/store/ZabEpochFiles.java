@@ -117,8 +117,9 @@ public final class ZabEpochFiles {
   }
 
   /**
-   * Returns currentEpoch when the log has a later epoch than the file. This is valid only if there
-   * is evidence of an interrupted update.
+   * Returns the currentEpoch to use when the last logged transaction has a later epoch than the
+   * currentEpoch file. That state is accepted only if there is evidence that a crash interrupted an
+   * update of the file.
    */
   private long recoverInterruptedEpoch(long logEpoch, long currentEpoch, long acceptedEpoch) {
     if (Files.exists(updating)) {
@@ -126,9 +127,9 @@ public final class ZabEpochFiles {
       return logEpoch;
     }
     if (acceptedEpoch >= logEpoch) {
-      // A learner logs the history of an accepted epoch before it writes currentEpoch. The log is
-      // written in order, so it contains everything that preceded the epoch of its last
-      // transaction.
+      // The server crashed while syncing: a learner logs the leader's transactions before it writes
+      // currentEpoch. The log is written in order, so it holds the complete history before the
+      // epoch of its last transaction, and that epoch can be adopted.
       return logEpoch;
     }
     long interrupted = interruptedCurrentEpoch().orElse(-1);
@@ -223,7 +224,8 @@ public final class ZabEpochFiles {
   }
 
   private static OptionalLong parse(Path path, @Nullable String text) {
-    if (text == null || text.trim().isEmpty()) { // trim() also removes zero bytes
+    if (text == null || text.trim().isEmpty()) {
+      // trim() also strips NUL bytes, so a zero-filled file counts as empty.
       return OptionalLong.empty();
     }
     try {

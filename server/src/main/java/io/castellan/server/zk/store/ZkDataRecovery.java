@@ -90,7 +90,8 @@ public final class ZkDataRecovery {
 
   private void warnIfBehindSnapshot(long recoveredZxid) {
     for (ZkDataDirLayout.ZxidFile skipped : layout.snapshots()) {
-      // A snapshot at the start of an epoch is named after a zxid that no transaction has.
+      // Ignore a snapshot taken at the start of an epoch: its zxid has a counter of 0 and belongs
+      // to no transaction, so the logs need not reach it.
       if (skipped.zxid() > recoveredZxid && (int) skipped.zxid() != 0) {
         log.error(
             "Recent ZooKeeper transactions are missing, because a snapshot is corrupt and the"

@@ -98,7 +98,9 @@ public final class ZkDynamicConfigFileWriter {
       log.error(
           "The ZooKeeper config on disk is invalid and must be fixed before the next restart: {}",
           e.getMessage());
-      return false; // the operator's fix will define the membership
+      // Store nothing: the membership after a restart will be whatever the operator puts in the
+      // corrected config.
+      return false;
     }
     if (!found.contains(membership)) {
       log.warn(

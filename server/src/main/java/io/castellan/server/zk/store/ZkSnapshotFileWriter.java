@@ -116,7 +116,8 @@ public final class ZkSnapshotFileWriter {
     try {
       DurableFileOps.rename(unfinished, target);
     } catch (StorageException failed) {
-      // A snapshot that is reported as failed must not be loaded at the next startup.
+      // Delete the file under whichever name it now has, because a snapshot that is reported as
+      // failed must not be loaded at the next startup.
       throw deleteAfterFailure(Files.exists(unfinished) ? unfinished : target, failed);
     }
     return target;
@@ -209,8 +210,8 @@ public final class ZkSnapshotFileWriter {
   }
 
   /**
-   * Writes a seal: the checksum of everything written so far, including earlier seals, followed by
-   * the end marker.
+   * Writes the checksum of everything written so far, including earlier checksums, followed by the
+   * end marker. Apache ZooKeeper calls this a seal.
    */
   private void seal() throws IOException {
     flush();

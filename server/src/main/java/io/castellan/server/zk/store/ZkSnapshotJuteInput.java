@@ -160,7 +160,9 @@ final class ZkSnapshotJuteInput {
     try {
       return in.read(buffer, end, buffer.length - end);
     } catch (EOFException e) {
-      return -1; // the compressed stream is truncated
+      // A decompressor throws EOFException if its input is truncated. Treat that as the end of the
+      // stream.
+      return -1;
     }
   }
 }

@@ -43,7 +43,10 @@ final class SnapshotDiffPrinter {
     out.println("All layers compared.");
   }
 
-  /** Compares what the user selects, until the last depth is done or the input ends. */
+  /**
+   * Compares the depths or paths that the user enters interactively, until the deepest level is
+   * done or the input ends.
+   */
   void runInteractive(BufferedReader in) throws IOException {
     int depth = 0;
     while (depth < depths) {

@@ -63,7 +63,10 @@ final class SnapshotJsonPrinter implements SnapshotZnodeVisitor {
     out.print("]");
   }
 
-  /** Prints the pending node, now that the depth of the next one is known. */
+  /**
+   * Prints the previously read znode. Printing is delayed because the depth of the next znode
+   * determines which JSON brackets to open or close.
+   */
   private void printPending(int nextDepth) {
     if (pendingNode == null) {
       return;

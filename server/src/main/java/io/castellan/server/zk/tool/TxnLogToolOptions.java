@@ -87,7 +87,8 @@ record TxnLogToolOptions(
     private void set(String option, String word) throws ZkToolException {
       switch (option) {
         case "-c", "--chop" -> chop = true;
-        case "-d", "--dump" -> {} // the default mode
+        // Dumping the log is the default mode, so there is nothing to set.
+        case "-d", "--dump" -> {}
         case "-h", "--help" -> help = true;
         case "-r", "--recover" -> recover = true;
         case "-v", "--verbose" -> verbose = true;

@@ -85,9 +85,9 @@ public final class DataTreeEditor {
     Znode node = finish(builder, path);
     Znode.Builder parentBuilder = parent.toBuilder();
     parentBuilder.children = parent.children().with(node);
-    // During replay the parent may be newer than this transaction, and its counters must not go
-    // back. As in Apache ZooKeeper, they also stop advancing once cversion overflows, so every
-    // later sequential znode is given the same number.
+    // When the log is replayed, the parent may be newer than this transaction, and its cversion and
+    // pzxid must not go back. As in Apache ZooKeeper, they also stop advancing once cversion
+    // overflows, so every later sequential znode is given the same number.
     if (parentCversion > parent.cversion()) {
       parentBuilder.cversion = parentCversion;
       parentBuilder.pzxid = zxid;
@@ -304,13 +304,15 @@ public final class DataTreeEditor {
   }
 
   /**
-   * Replaces the last znode of the chain by copying all of its ancestors, and returns the new root.
+   * Replaces the last znode on a path from the root by copying all of its ancestors, and returns
+   * the new root.
    */
   private static Znode copyPathToRoot(Znode[] ancestors, Znode newLast) {
     Znode node = newLast;
     for (int i = ancestors.length - 2; i >= 0; i--) {
       FullStatZnode parent =
-          (FullStatZnode) ancestors[i]; // a znode with a child is always a FullStatZnode
+          // The cast is safe, because a znode with a child is always a FullStatZnode.
+          (FullStatZnode) ancestors[i];
       node = parent.withChildren(parent.children().with(node));
     }
     return node;

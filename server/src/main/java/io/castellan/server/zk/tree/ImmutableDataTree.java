@@ -111,7 +111,7 @@ public final class ImmutableDataTree {
   public @Nullable Znode find(String path) {
     int length = path.length();
     if (length == 0) {
-      return root; // Apache ZooKeeper also accepts "" for the root
+      return root; // Apache ZooKeeper also accepts the empty string as the root's path.
     }
     if (path.charAt(0) != '/') {
       return null;

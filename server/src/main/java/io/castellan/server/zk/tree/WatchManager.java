@@ -197,8 +197,8 @@ public final class WatchManager {
       for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
         int length = Math.max(slash, 1);
         if (!recursiveByLength.containsKey(length)) {
-          // no recursive watch has this path length; looking up every ancestor would be quadratic
-          // in the depth
+          // Skip this ancestor, because no recursive watch has a path of its length. Looking up
+          // every ancestor would take time quadratic in the path's depth.
           continue;
         }
         String ancestorPath = path.substring(0, length);
@@ -266,7 +266,8 @@ public final class WatchManager {
     return childTable ? childWatches : dataWatches;
   }
 
-  @SuppressWarnings("unchecked") // a table value is either one watcher or a set of watchers
+  // Each value in the watch tables is either a single watcher or a set of watchers.
+  @SuppressWarnings("unchecked")
   private static Set<ServerWatcher> watchers(Object entryValue) {
     return entryValue instanceof ServerWatcher single
         ? Collections.singleton(single)

@@ -61,7 +61,9 @@ final class ZnodeChildrenTrieBuilder {
     int slotBegin = begin;
     int index = 0;
     for (int slot = 0; slot < SLOTS; slot++) {
-      int slotEnd = begin + next[slot]; // next[slot] now marks the end of the slot
+      // After the partitioning loop above, next[slot] is the end of that slot's range of znodes,
+      // relative to begin.
+      int slotEnd = begin + next[slot];
       if (slotEnd > slotBegin) {
         slots[index++] =
             slot(

@@ -96,8 +96,8 @@ final class CreateZnodeTxnPreparer {
       return ErrorTxn.of(KeeperError.QUOTA_EXCEEDED);
     }
     if (ttlMs != null && !mode.isTtl()) {
-      // This is a non-TTL create with a negative TTL. Apache ZooKeeper accepts it and then crashes
-      // when it applies the transaction.
+      // The request has a negative TTL and a create mode without TTL. Reject it: Apache ZooKeeper
+      // accepts it and then crashes when it applies the transaction.
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }
     int parentCversion = parent.cversion() + 1;

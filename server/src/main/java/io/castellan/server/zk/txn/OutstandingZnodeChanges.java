@@ -57,9 +57,9 @@ public final class OutstandingZnodeChanges {
   }
 
   /**
-   * Records that a transaction has been committed. Its ephemerals are tracked until the applied
-   * tree contains them, because a client that gets a response in the meantime can send another
-   * request, which is prepared immediately.
+   * Records that a transaction has been committed. The ephemeral znodes that it creates stay
+   * tracked here until it is applied to the tree, because a client may send another request in
+   * between, and that request is prepared immediately.
    */
   public void onCommitted(PreparedZkTxn prepared) {
     committed.add(prepared);

@@ -38,12 +38,15 @@ public final class DiskCrashStateReplayer {
     advanceTo(journal.beginning());
   }
 
-  /** Returns the current crash point, which is the number of changes applied. */
+  /**
+   * Returns the current crash point: the number of journaled disk changes that have been replayed
+   * so far.
+   */
   public int crashPoint() {
     return crashPoint;
   }
 
-  /** Returns the last crash point. */
+  /** Returns the last point at which a crash can be simulated, which is the end of the journal. */
   public int end() {
     return changes.size();
   }

@@ -25,7 +25,8 @@ public final class FaultyDisk {
   public static final String INPUT_OUTPUT_ERROR = "Input/output error";
 
   /**
-   * An injected fault; {@code remaining} is the number of matching operations that succeed first.
+   * An injected I/O fault. {@code remaining} is the number of matching operations that still
+   * succeed before the fault triggers.
    */
   private static final class Fault {
     final Predicate<SimulatedFileOperation> matcher;

@@ -34,8 +34,8 @@ final class FaultyFileChannel extends FileChannel {
   }
 
   /**
-   * Returns the file's current path for matching faults, or its original path if it has been
-   * deleted.
+   * Returns the path against which injected faults are matched: the file's current path, or its
+   * original path if it has been deleted.
    */
   private Path currentPath() {
     Path current = disk.journal().pathOf(file);

@@ -90,7 +90,7 @@ final class FaultyFileSystemProvider extends FileSystemProvider {
   }
 
   @Override
-  // the returned DirectoryStream closes the real one
+  // Nothing leaks, because closing the returned DirectoryStream closes the underlying stream.
   @SuppressWarnings("StreamResourceLeak")
   public DirectoryStream<Path> newDirectoryStream(
       Path dir, DirectoryStream.Filter<? super Path> filter) throws IOException {

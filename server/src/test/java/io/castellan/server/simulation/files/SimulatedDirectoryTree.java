@@ -49,7 +49,8 @@ final class SimulatedDirectoryTree {
   }
 
   private void put(int directory, String name, int node) {
-    // A directory whose creation was lost can still get entries, which are lost with it.
+    // The simulated crash may have lost the creation of the parent directory. The entry is still
+    // recorded, but is unreachable from the root.
     directories.computeIfAbsent(directory, unknown -> new TreeMap<>()).put(name, node);
   }
 }

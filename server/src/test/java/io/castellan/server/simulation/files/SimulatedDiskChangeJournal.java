@@ -48,12 +48,18 @@ public final class SimulatedDiskChangeJournal {
     onFsyncDirectory(directory);
   }
 
-  /** Returns the current crash point, which is the number of changes so far. */
+  /**
+   * Returns the number of disk changes recorded so far, which identifies the present moment as a
+   * point for a simulated crash.
+   */
   public synchronized int now() {
     return changes.size();
   }
 
-  /** Returns the first crash point, at which all initial contents are fsynced. */
+  /**
+   * Returns the earliest journal position at which a crash can be simulated. At that position the
+   * directory's initial contents are all fsynced.
+   */
   public int beginning() {
     return beginning;
   }
@@ -63,7 +69,7 @@ public final class SimulatedDiskChangeJournal {
     return List.copyOf(changes);
   }
 
-  /** Returns the number of the file or directory at a path. */
+  /** Returns the inode-like number that identifies the file or directory at a path. */
   synchronized int fileAt(Path path) {
     int node = 0;
     for (Path name : root.relativize(path)) {

@@ -70,7 +70,7 @@ class ZkAclCheckerTest {
   }
 
   @Test
-  void saslSchemeMatchesExactNameAnyUserIdAndSuperUser() {
+  void saslIdMatchesSameNameOrAnyUserAclAndSuperMatchesAll() {
     assertTrue(saslMatches("bob", "bob"));
     assertFalse(saslMatches("bob", "alice"));
     assertTrue(saslMatches("bob", "anyone-known"));
@@ -82,7 +82,8 @@ class ZkAclCheckerTest {
     List<Acl> restrictedAcl = List.of(new Acl(ALL, new Id("digest", "a:b")));
     assertFalse(CHECKER.allows(restrictedAcl, Permission.READ, List.of(new Id("ip", "::1"))));
     assertTrue(CHECKER.allows(restrictedAcl, Permission.READ, List.of(DigestAuthScheme.SUPER)));
-    // Apache ZooKeeper forwards an X.509 super user in this form.
+    // An Apache ZooKeeper follower forwards an X.509 super user's identity with the scheme "super"
+    // and the certificate subject as the id.
     assertTrue(
         CHECKER.allows(restrictedAcl, Permission.ADMIN, List.of(new Id("super", "CN=admin"))));
     assertTrue(
@@ -91,7 +92,7 @@ class ZkAclCheckerTest {
   }
 
   @Test
-  void digestMatchesApacheZooKeeper() {
+  void digestSchemeComputesSameIdsAsApacheZooKeeper() {
     DigestAuthScheme scheme = new DigestAuthScheme("SHA1", "super:xQJmxLMiHGwaqBvst5y6rkB6HQs=");
     assertEquals(
         List.of(new Id("digest", "alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=")),

@@ -9,7 +9,8 @@ class FsyncLatencyTrackerTest {
   private static final long FAST_NANOS = FsyncLatencyTracker.FAST_NANOS / 4;
 
   private final FsyncLatencyTracker tracker = new FsyncLatencyTracker();
-  private long nowNanos = Long.MAX_VALUE - 1_000_000; // a monotonic clock may overflow
+  // Start near Long.MAX_VALUE to check that an overflow of the monotonic clock is handled.
+  private long nowNanos = Long.MAX_VALUE - 1_000_000;
 
   @Test
   void diskIsNotFastUntilEnoughFsyncsAreSampled() {

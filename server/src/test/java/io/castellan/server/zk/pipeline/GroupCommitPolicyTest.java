@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 class GroupCommitPolicyTest {
   private static final long FSYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
-  private long nowNanos = Long.MAX_VALUE - 1_000_000; // a monotonic clock may overflow
+  // Start near Long.MAX_VALUE to check that an overflow of the monotonic clock is handled.
+  private long nowNanos = Long.MAX_VALUE - 1_000_000;
 
   @Test
   void singleSynchronousClientNeverWaits() {
@@ -54,7 +55,10 @@ class GroupCommitPolicyTest {
     assertTrue(waited < 50, "" + waited);
   }
 
-  /** Matches Apache ZooKeeper with flushDelay=12 and maxBatchSize=100. */
+  /**
+   * With flushDelay=12 and maxBatchSize=100, fsyncs must be delayed the same way as in Apache
+   * ZooKeeper.
+   */
   @Test
   void honorsConfiguredFlushDelayAndMaxBatchSize() {
     GroupCommitPolicy groupCommitPolicy = new GroupCommitPolicy(new ZooFlush(12, 4, 100));

@@ -12,7 +12,8 @@ class ProposalBatchPolicyTest {
   private static final long CAROL = 3;
 
   private final ProposalBatchPolicy policy = new ProposalBatchPolicy();
-  private long nowNanos = Long.MAX_VALUE - 1000; // a monotonic clock may overflow
+  // Start near Long.MAX_VALUE to check that an overflow of the monotonic clock is handled.
+  private long nowNanos = Long.MAX_VALUE - 1000;
   private long lastZxid = 7L << 32;
 
   private void plan(long sessionId) {

@@ -124,17 +124,19 @@ class QuorumWireFuzzTest implements FuzzTarget {
   }
 
   /**
-   * Returns whether the packet may contain a surrogate or a replacement character, judging by their
-   * first UTF-8 byte. As in Apache ZooKeeper, text outside the Basic Multilingual Plane does not
-   * survive Jute, and invalid UTF-8 grows.
+   * Returns whether the packet may contain text that changes in a round trip, judging by the first
+   * UTF-8 byte of a surrogate or replacement character. As in Apache ZooKeeper, Jute corrupts
+   * characters outside the Basic Multilingual Plane, and invalid UTF-8 becomes longer when it is
+   * re-encoded.
    */
   private static boolean mayHaveLossyText(ByteBuf packet) {
     return packet.bytesBefore((byte) 0xed) >= 0 || packet.bytesBefore((byte) 0xef) >= 0;
   }
 
   /**
-   * Returns whether the message holds a closeSession transaction whose paths are too short to be
-   * valid. Such a list can be mistaken for a digest; see {@link CloseSessionTxn}.
+   * Returns whether the message holds a closeSession transaction with a path that is too short to
+   * be valid. The decoder can mistake such a path list for a transaction digest; see {@link
+   * CloseSessionTxn}.
    */
   private static boolean isAmbiguous(ZabMessage message) {
     LoggedTxn logged = null;

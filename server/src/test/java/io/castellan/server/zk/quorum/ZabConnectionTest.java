@@ -102,8 +102,8 @@ class ZabConnectionTest {
   }
 
   /**
-   * Pings prove nothing, because the socket buffers of a hung learner keep accepting them for a
-   * long time.
+   * Sending a ping does not show that a learner is alive, because the socket buffers of a hung
+   * learner keep accepting pings for a long time.
    */
   @Test
   void writtenPingsDoNotCountAsProgress() {
@@ -128,7 +128,8 @@ class ZabConnectionTest {
     ByteBuf proposal = Unpooled.buffer().writeZero(MAX_BYTES);
     long maxCount = ZabConnection.MAX_QUEUED_BYTES / MAX_BYTES;
     for (long i = 0; i <= maxCount; i++) {
-      connection.send(proposal); // the sync data itself is not limited
+      // Packets sent before NEWLEADER do not count toward the limit on queued bytes.
+      connection.send(proposal);
     }
     connection.onNewLeaderSent();
     for (long i = 0; i < maxCount; i++) {

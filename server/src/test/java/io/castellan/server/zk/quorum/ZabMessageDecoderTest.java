@@ -23,7 +23,8 @@ class ZabMessageDecoderTest {
   void forwardsMalformedRequestUnchanged() {
     ByteBuf data = Unpooled.buffer();
     data.writeLong(1).writeInt(2).writeInt(OpCode.CREATE.code());
-    data.writeInt(-1).writeInt(100); // a null path, and a data length without the data
+    // Write a null path, then a data length of 100 with no data after it.
+    data.writeInt(-1).writeInt(100);
     byte[] bytes = ByteBufUtil.getBytes(data);
     QuorumPacket packet = new QuorumPacket(PacketType.REQUEST.code(), -1, bytes, List.of());
 

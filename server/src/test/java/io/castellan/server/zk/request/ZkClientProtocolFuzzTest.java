@@ -194,7 +194,8 @@ class ZkClientProtocolFuzzTest implements FuzzTarget {
       int selector = reader.readByte("decoder");
       OTHER_DECODERS.get(Math.floorMod(selector, OTHER_DECODERS.size())).accept(reader);
     } catch (JuteException rejected) {
-      // Any other exception is a bug and fails the test.
+      // A JuteException is the expected result for malformed input. Any other exception is a bug
+      // and fails the test.
     }
   }
 

@@ -91,7 +91,7 @@ class ZkCrashRecoveryTest {
     try {
       dataDirectories = open(disk.root(), clock);
     } catch (StorageException failed) {
-      return; // startup failed
+      return; // The injected disk fault made startup fail, so there is no workload to run.
     }
     try {
       dataDirectories.recover(tree);

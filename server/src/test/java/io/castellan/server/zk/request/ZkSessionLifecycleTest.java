@@ -58,7 +58,8 @@ class ZkSessionLifecycleTest {
     var active = openSession();
     var idle = openSession();
     server.clock.advanceMs(TimeUnit.HOURS.toMillis(3));
-    server.runUntilIdle(); // the server resumes before it has read any ping
+    // The server resumes from the pause before it has read any client's ping.
+    server.runUntilIdle();
     assertFalse(active.closed);
     active.ping();
     server.advanceTime(TIMEOUT_MS);

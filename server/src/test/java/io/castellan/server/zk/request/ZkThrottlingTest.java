@@ -159,7 +159,9 @@ class ZkThrottlingTest {
     server.clock.advanceMs(TIMEOUT_MS - 1);
     write(client, 2);
     server.runEnsembleLane();
-    server.clock.advanceMs(2); // only the first write has now waited too long
+    // The client's first write has now been queued for longer than the session timeout, but its
+    // second write has not.
+    server.clock.advanceMs(2);
     int before = server.log.size();
     server.runUntilIdle();
     assertTrue(client.closed);
@@ -168,7 +170,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void unknownOpcodeReturnsUnimplementedEvenWhenOverdue() {
+  void unknownOpcodeReturnsUnimplementedEvenAfterWaitingTooLongInThrottle() {
     DeterministicZkServer server =
         serverWithRequestThrottle(new ZooThrottle.Requests(1, true, true, false, 500));
     var client = openSession(server);
@@ -182,7 +184,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void closeSessionReleasedByThrottleDeletesEphemeralThatIsNotYetApplied() {
+  void throttledCloseSessionDeletesEphemeralWhoseCreateIsNotYetApplied() {
     DeterministicZkServer server =
         serverWithRequestThrottle(new ZooThrottle.Requests(2, true, true, false, 0));
     var other = openSession(server);

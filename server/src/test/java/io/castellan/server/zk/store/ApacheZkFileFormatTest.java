@@ -69,7 +69,9 @@ class ApacheZkFileFormatTest {
         new TxnLog(
             layout, ZkTxnLogConfig.DEFAULT, System::nanoTime, new ZooKeeperMetrics().txnLog())) {
       txns.forEach(log::append);
-      log.fsync(); // the batch fits on one page, so no entry has a marker
+      // All transactions of this fsync fit on one page, so Castellan adds no torn-write markers and
+      // the two files can be identical.
+      log.fsync();
     }
     assertEquals(-1, Files.mismatch(apache.resolve("log.1"), layout.log(1)));
     assertEquals(67_108_880, Files.size(layout.log(1)));
@@ -223,8 +225,8 @@ class ApacheZkFileFormatTest {
   }
 
   /**
-   * Builds an Apache tree. Open ACLs are passed as null, because Apache ZooKeeper would otherwise
-   * give them an unnecessary entry in the ACL table.
+   * Builds an Apache ZooKeeper DataTree. Open ACLs are passed as null, because Apache ZooKeeper
+   * would otherwise give them an unnecessary entry in the ACL table.
    */
   private static DataTree apacheTree() throws Exception {
     DataTree tree = new DataTree();
@@ -234,7 +236,8 @@ class ApacheZkFileFormatTest {
     tree.createNode("/a/\u00fc", new byte[0], ZooDefs.Ids.READ_ACL_UNSAFE, 5, 2, 3, 3000);
     tree.createNode("/big", new byte[300_000], null, 0, 1, 4, 4000);
     tree.setData("/a", data, 1, 5, 5000);
-    // Only a processed transaction records a digest.
+    // Apache's DataTree records a digest only in processTxn, so apply the last change as a
+    // transaction.
     tree.processTxn(
         new TxnHeader(5, 1, 9, 9000, OpCode.SET_DATA.code()), new SetDataTxn("/a", data, 2));
     return tree;

@@ -34,7 +34,7 @@ class LostZkDataFilesTest {
   @TempDir Path directory;
 
   @Test
-  void remembersLogGapAtEndOfEpochAcrossRestart() throws IOException {
+  void remembersDeletedLogAtEndOfEpochAfterRestart() throws IOException {
     ZnodeTree tree = new ZnodeTree(SampleZkTxns.RULES);
     try (ZkDataDirectories directories = open(tree)) {
       writeLog(directories, EPOCH_1 + 1);

@@ -33,7 +33,8 @@ class PreallocatedTxnLogTest {
 
   @Test
   void usesPreallocatedFileAsNextLog() throws IOException {
-    Files.write(preallocatedFile, new byte[] {1, 2, 3}); // left over from a crash
+    // Simulate a preallocated file left behind by a crash.
+    Files.write(preallocatedFile, new byte[] {1, 2, 3});
     try (TxnLog log = log()) {
       log.append(TxnLogFixtures.create(1));
       log.roll();
@@ -49,7 +50,10 @@ class PreallocatedTxnLogTest {
     assertRecovers(3);
   }
 
-  /** A follower reruns recovery after a TRUNC from its leader. */
+  /**
+   * A running follower repeats recovery after its leader sends TRUNC, and that must not delete the
+   * preallocated log file.
+   */
   @Test
   void preallocatedFileSurvivesRecoveryOfRunningServer() {
     try (TxnLog log = log()) {

@@ -53,7 +53,7 @@ class TxnLogConfigKeysTest {
   void countsFsyncsSlowerThanWarningThreshold() {
     assertEquals(0, writeTen(Map.of()).txnLog().slowFsyncCount());
     assertEquals(
-        10 + 1, // ten explicit fsyncs plus the one on close
+        10 + 1, // Expect ten explicit fsyncs, plus one when the log is closed.
         writeTen(Map.of("fsync.warningthresholdms", "599")).txnLog().slowFsyncCount());
     assertEquals(0, writeTen(Map.of("fsync.warningthresholdms", "600")).txnLog().slowFsyncCount());
   }

@@ -35,9 +35,12 @@ class TxnLogDiffSyncSourceTest {
     return new TxnLogDiffSyncSource(layout, TxnLogFixtures.MAX_LENGTH_BYTES, sizeFactor, () -> 0);
   }
 
-  /** Entries beyond the first page of a batch carry a marker, which must not reach the learner. */
+  /**
+   * Log entries beyond the first page of an fsync batch carry a marker for detecting torn writes.
+   * That marker must not be sent to the learner.
+   */
   @Test
-  void readsRangeAcrossFilesBatchMarkersAndEpochs() {
+  void readsTransactionsAcrossLogFilesAndEpochsWithoutTornWriteMarkers() {
     TxnLogFixtures.write(layout, 1, 300);
     TxnLogFixtures.write(layout, 301, 400);
     TxnLogFixtures.write(layout, EPOCH_2 + 1, EPOCH_2 + 50);
@@ -75,7 +78,7 @@ class TxnLogDiffSyncSourceTest {
   }
 
   @Test
-  void rejectsLogSyncAboveSnapshotSizeFactor() throws IOException {
+  void rejectsSyncFromLogWhenLogsExceedConfiguredFractionOfSnapshotSize() throws IOException {
     TxnLogFixtures.write(layout, 1, 100);
     TxnLogFixtures.write(layout, 101, 200);
     Files.write(layout.snapshot(100, ZkSnapshotCompression.NONE), new byte[1000]);
@@ -99,7 +102,7 @@ class TxnLogDiffSyncSourceTest {
   }
 
   @Test
-  void readsTransactionsAppendedAfterRangeWasOpened() {
+  void readsTransactionsAppendedAfterIteratorWasOpened() {
     ZkTxnLogConfig config = new ZkTxnLogConfig(1 << 16, 0, true, 1000);
     try (TxnLog log =
             new TxnLog(layout, config, System::nanoTime, new ZooKeeperMetrics().txnLog());

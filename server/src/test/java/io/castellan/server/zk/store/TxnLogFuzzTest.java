@@ -67,8 +67,8 @@ class TxnLogFuzzTest implements FuzzTarget {
       if (length < 0 || length > log.capacity() - at - TxnLogFormat.OVERHEAD_BYTES) {
         return;
       }
-      // An Adler-32 has 32 bits, so a mutation in the upper half of the field is left as a bad
-      // checksum.
+      // Recompute the checksum only if the upper half of its 8-byte field is 0. An Adler-32 has
+      // only 32 bits, so a mutation in the upper half remains as a bad checksum.
       if (length > 0 && log.getInt(at) == 0) {
         log.setLong(at, TxnLogFormat.checksum(log.slice(at + TxnLogFormat.PREFIX_BYTES, length)));
       }

@@ -28,7 +28,7 @@ class ZabEpochFilesTest {
   }
 
   @Test
-  void writesNoEpochFilesWithoutData() throws IOException {
+  void writesNoEpochFilesWhenServerHasNoData() throws IOException {
     assertEquals(new ZabEpochFiles.Epochs(0, 0), recover(-1));
     try (Stream<Path> files = Files.list(directory)) {
       assertEquals(0, files.count());
@@ -67,7 +67,7 @@ class ZabEpochFilesTest {
   }
 
   @Test
-  void advancesCurrentEpochToLogEpochIfItWasAccepted() throws IOException {
+  void advancesCurrentEpochToLastLoggedEpochIfAcceptedEpochCoversIt() throws IOException {
     write("currentEpoch", "5");
     write("acceptedEpoch", "9");
     assertEquals(

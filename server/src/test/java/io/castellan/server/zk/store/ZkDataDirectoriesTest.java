@@ -64,7 +64,7 @@ class ZkDataDirectoriesTest {
   }
 
   @Test
-  void recoversFromLogWithoutSnapshotOnlyWithTrustEmpty() throws IOException {
+  void recoversFromLogWithoutSnapshotOnlyIfSnapshotTrustEmptyIsSet() throws IOException {
     TxnLogFixtures.write(ZkDataDirLayout.open(directory, directory), 1, 3);
     StorageException error =
         assertThrows(StorageException.class, () -> startOnce(Map.of("digest.enabled", "false")));
@@ -86,7 +86,7 @@ class ZkDataDirectoriesTest {
   }
 
   @Test
-  void startsEmptyWithoutDbAutocreateOnlyIfInitializeFileExists() throws IOException {
+  void emptyDataDirRequiresInitializeFileWhenDbAutocreateIsDisabled() throws IOException {
     Map<String, String> noAutocreate = Map.of("db.autocreate", "false");
     StorageException error =
         assertThrows(StorageException.class, () -> startOnce(directory, noAutocreate));
@@ -107,7 +107,8 @@ class ZkDataDirectoriesTest {
   void countsDigestMismatchesDuringReplay() {
     startOnce(Map.of());
     ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
-    TxnLogFixtures.write(layout, 1, 3); // these transactions have bogus digests
+    // The fixture writes these transactions with digests that do not match the tree.
+    TxnLogFixtures.write(layout, 1, 3);
     assertEquals(3, startOnce(Map.of()).digestMismatchCount());
     assertEquals(0, startOnce(Map.of("digest.enabled", "false")).digestMismatchCount());
   }
@@ -150,7 +151,8 @@ class ZkDataDirectoriesTest {
     logger.addAppender(lines);
     try {
       AtomicLong nanos = new AtomicLong();
-      // the clock advances by this step on each read, and the reader reads it every 1024 nodes
+      // Each read of the fake clock advances it by this step, and the snapshot reader reads the
+      // clock once per 1024 znodes.
       long step = TimeUnit.SECONDS.toNanos(3);
       new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> nanos.addAndGet(step))
           .recover(new RecordingSnapshotAndTxnVisitor());

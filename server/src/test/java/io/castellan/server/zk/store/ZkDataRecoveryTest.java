@@ -73,8 +73,8 @@ class ZkDataRecoveryTest {
     for (int size = 0; size < original.length; size++) {
       Files.write(newest, Arrays.copyOf(original, size));
       Path used = recover(new RecordingSnapshotAndTxnVisitor()).snapshot();
-      // Truncated exactly after its first or second checksum, the file is a valid snapshot of an
-      // older release.
+      // A snapshot that is cut exactly after its first or second checksum only lacks optional
+      // trailers, so it is valid in the format of an older release.
       boolean olderForm =
           size == original.length - ZkSnapshotFormat.ZXID_TAIL_BYTES
               || size
@@ -96,8 +96,8 @@ class ZkDataRecoveryTest {
   @EnumSource(
       value = ZkSnapshotCompression.class,
       names = {"GZ", "SNAPPY"})
-  void loadsDamagedCompressedSnapshotCorrectlyOrSkipsIt(ZkSnapshotCompression compression)
-      throws IOException {
+  void damagedCompressedSnapshotIsEitherSkippedOrLoadedWithCorrectData(
+      ZkSnapshotCompression compression) throws IOException {
     snapshot(0);
     RecordingSnapshotAndTxnVisitor tree = TxnLogFixtures.rootOnlyTree(3);
     tree.sessions.put(5L, 30_000);
@@ -151,7 +151,7 @@ class ZkDataRecoveryTest {
   }
 
   @Test
-  void truncatesTornTailAtEveryLength() throws IOException {
+  void truncatesPartiallyWrittenLastLogEntryOfAnyLength() throws IOException {
     snapshot(0);
     TxnLogFixtures.write(layout, 1, 3);
     Path file = layout.log(1);

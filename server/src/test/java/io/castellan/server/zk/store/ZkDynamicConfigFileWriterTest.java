@@ -101,7 +101,7 @@ class ZkDynamicConfigFileWriterTest {
   }
 
   @Test
-  void storesProposedConfigInDataDirWhenNextFileIsUnwritable() throws Exception {
+  void storesProposedConfigInDataDirWhenDynamicNextFileIsUnwritable() throws Exception {
     files.activate(FIRST, true, true);
     blockWritesTo("zoo.cfg.dynamic.next");
     files.writeProposed(SECOND);
@@ -131,7 +131,7 @@ class ZkDynamicConfigFileWriterTest {
   }
 
   @Test
-  void ignoresFallbackConfigAfterOperatorEditsZooCfg() throws Exception {
+  void ignoresConfigStoredInDataDirAfterOperatorEditsZooCfg() throws Exception {
     blockWritesTo("zoo.cfg");
     blockWritesTo("zoo.cfg.dynamic.next");
     files.writeProposed(SECOND);

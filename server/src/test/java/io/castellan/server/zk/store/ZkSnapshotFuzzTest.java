@@ -68,7 +68,8 @@ class ZkSnapshotFuzzTest implements FuzzTarget {
     ZnodeTree again = read(write(tree, directory, ZkSnapshotConfig.DEFAULT));
     assertEquals(tree.sessions(), again.sessions());
     List<String> nodes = nodes(tree);
-    // As in Apache ZooKeeper, text outside the Basic Multilingual Plane does not survive Jute.
+    // As in Apache ZooKeeper, Jute serialization does not preserve characters outside the Unicode
+    // Basic Multilingual Plane.
     if (nodes.toString().codePoints().allMatch(Character::isBmpCodePoint)) {
       assertEquals(nodes, nodes(again));
     }

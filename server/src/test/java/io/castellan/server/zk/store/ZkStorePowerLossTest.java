@@ -39,7 +39,10 @@ class ZkStorePowerLossTest {
   @TempDir Path real;
   @TempDir Path scratch;
 
-  /** The last acknowledged zxid at each position of the disk journal. */
+  /**
+   * For each point in the simulated disk's history of changes, the last zxid that had been
+   * acknowledged by then.
+   */
   private final TreeMap<Integer, Long> acknowledged = new TreeMap<>();
 
   private int restored;

@@ -87,7 +87,8 @@ class PurgeTxnLogToolTest {
     Files.write(
         snapshots.resolve("snapshot.e.snappy"),
         "\u0082SNAPPY\0abcdef".getBytes(StandardCharsets.ISO_8859_1));
-    Files.createFile(snapshots.resolve("snapshot.f")); // left over from a crash
+    // Simulate an empty snapshot file left behind by a crash.
+    Files.createFile(snapshots.resolve("snapshot.f"));
     Files.writeString(snapshots.resolve("snapshot.10"), "and this, which has begun");
     for (String log : List.of("1", "4", "7", "a", "d")) {
       Files.createFile(logs.resolve("log." + log));

@@ -137,7 +137,8 @@ class TxnLogToolTest {
     }
     assertEquals("Recovery aborted.\n", run(0, "a\n", "-r", broken.toString()).err());
     assertFalse(Files.exists(fixed));
-    run(1, "", "-r", broken.toString()); // no input at the prompt
+    // Standard input ends at the confirmation prompt, so the tool must fail.
+    run(1, "", "-r", broken.toString());
     assertFalse(Files.exists(fixed));
   }
 
@@ -202,7 +203,8 @@ class TxnLogToolTest {
     Path damaged = directory.resolve("damaged");
     for (int bit : new int[] {7, 6, 0}) {
       byte[] flipped = original.clone();
-      flipped[16 + Long.BYTES] ^= (byte) (1 << bit); // the first entry's length
+      // Flip one bit in the length field of the first log entry.
+      flipped[16 + Long.BYTES] ^= (byte) (1 << bit);
       Files.write(damaged, flipped);
       for (String flags : List.of("-d", "-ry")) {
         CapturedToolOutput error = run(1, "", flags, damaged.toString());

@@ -77,7 +77,7 @@ class ImmutableDataTreeTest {
   }
 
   @Test
-  void collidingNamesStayInBalancedTree() {
+  void childNamesWithEqualHashCodesAreKeptInBalancedTree() {
     int bits = 17;
     int count = 100_000;
     ZnodeChildren children = ZnodeChildren.NONE;
@@ -130,7 +130,7 @@ class ImmutableDataTreeTest {
   }
 
   @Test
-  void shortChildListsUseHashSetOrder() {
+  void listsFewChildrenInSameOrderAsApacheZooKeeperHashSet() {
     ZnodeChildren children = ZnodeChildren.NONE;
     Set<String> hashSet = new HashSet<>(8);
     for (int i = 0; i < 60; i++) {

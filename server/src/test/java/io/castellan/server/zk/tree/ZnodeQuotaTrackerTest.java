@@ -34,7 +34,7 @@ class ZnodeQuotaTrackerTest {
   }
 
   @Test
-  void chargesOnlyNearestQuota() {
+  void writeCountsOnlyTowardsQuotaOfNearestAncestor() {
     create("/a", "");
     create("/a/b", "");
     setQuota("/a", "count=9,bytes=9");
@@ -45,7 +45,7 @@ class ZnodeQuotaTrackerTest {
   }
 
   @Test
-  void tracksQuotaOnPathWithZookeeperPrefix() {
+  void tracksQuotaOnUserPathWhoseNameStartsWithZookeeper() {
     create("/zookeepers", "");
     setQuota("/zookeepers", "count=9,bytes=9");
     create("/zookeepers/one", "1");

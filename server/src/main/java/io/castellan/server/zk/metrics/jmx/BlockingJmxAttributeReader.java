@@ -32,7 +32,9 @@ final class BlockingJmxAttributeReader {
           try {
             result.complete(onLane.get());
           } catch (RuntimeException e) {
-            result.completeExceptionally(e); // a failed read must not stop the server
+            // Pass the exception to the JMX thread, because an uncaught exception on the lane would
+            // stop the server.
+            result.completeExceptionally(e);
           }
         });
     try {

@@ -33,7 +33,7 @@ final class QuorumRoleMBeanAttributes {
                       "LearnerMaster",
                       "Address of the server that this observer syncs from",
                       peers::leaderAddress));
-      default -> {} // read-only mode has no extra attributes
+      default -> {} // A server in read-only mode has no role-specific attributes.
     }
   }
 

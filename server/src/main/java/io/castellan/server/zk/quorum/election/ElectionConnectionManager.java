@@ -48,10 +48,10 @@ public final class ElectionConnectionManager implements AutoCloseable {
   private final Map<Long, ElectionMessage> lastSent = new HashMap<>();
   private final Set<Long> connecting = new HashSet<>();
 
-  /** When each server was last reconnected to after a lost connection. */
+  /** For each server, the time of the last attempt to reconnect to it after a lost connection. */
   private final Map<Long, Long> lastReconnectMs = new HashMap<>();
 
-  /** When the first unanswered resend went to each server. */
+  /** For each server, the time of the first resent notification that it has not answered. */
   private final Map<Long, Long> unansweredSinceMs = new HashMap<>();
 
   private final DuplicateServerIdDetector duplicateIdDetector = new DuplicateServerIdDetector();
@@ -210,7 +210,10 @@ public final class ElectionConnectionManager implements AutoCloseable {
         .addListener((ChannelFuture future) -> onConnectCompleted(to, keepConnection, future));
   }
 
-  /** Sends the hello on a new connection, or reports the failed attempt. Runs on the event loop. */
+  /**
+   * Sends the initial message with this server's ID and address on a new election connection, or
+   * reports that connecting failed. Runs on the event loop.
+   */
   private void onConnectCompleted(long to, boolean keepConnection, ChannelFuture future) {
     if (!future.isSuccess()) {
       log.debug(
@@ -229,13 +232,15 @@ public final class ElectionConnectionManager implements AutoCloseable {
     Channel channel = future.channel();
     ChannelHandlerContext context = channel.pipeline().context(ElectionNotificationChannel.class);
     if (context == null) {
-      lane.execute(() -> connecting.remove(to)); // the channel has already closed
+      // The connection closed before the initial message could be sent.
+      lane.execute(() -> connecting.remove(to));
       return;
     }
     ChannelFuture helloWritten =
         context.writeAndFlush(ElectionNotificationChannel.encode(context, hello()));
     if (!keepConnection) {
-      // the server with the higher ID connects back
+      // The peer has the higher server ID, so close after the initial message and let the peer
+      // connect back.
       helloWritten.addListener(ChannelFutureListener.CLOSE);
     }
     lane.execute(
@@ -266,8 +271,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   /**
-   * Builds the hello. Releases before 3.6 understand only one address, so several are sent only
-   * with multi-address enabled.
+   * Builds the initial message of an election connection. Releases before 3.6 understand only one
+   * address in it, so several are sent only with multi-address enabled.
    */
   private ElectionHello hello() {
     List<String> localAddresses =
@@ -330,8 +335,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
     }
 
     /**
-     * Returns the election address in the hello, or the remote address if the hello has none or a
-     * wildcard.
+     * Returns the election address that the peer advertised in its initial message. If it
+     * advertised none or a wildcard address, the connection's remote address is used.
      */
     private InetSocketAddress advertisedAddress(
         ElectionHello hello, ChannelHandlerContext context) {
@@ -359,7 +364,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
       lane.execute(
           () -> {
             if (!stopped) {
-              // after a stop the event loops may be gone, so reading must not resume
+              // The task resumes reading on an event loop. Skip it after stop(), when the event
+              // loops may have shut down.
               task.run();
             }
           });

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Decodes and encodes notifications on one election connection. Owned by its event loop.
  *
- * <p>An accepted connection must first identify itself with a hello, which is limited in both size
- * and time.
+ * <p>A connecting peer must first identify itself with an initial message (the hello), which has a
+ * size limit and must arrive within a timeout.
  */
 final class ElectionNotificationChannel extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(ElectionNotificationChannel.class);
@@ -86,7 +86,8 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (rejected) {
-      in.skipBytes(in.readableBytes()); // the rejection was already logged
+      // The connection has been rejected and the reason logged, so discard further input silently.
+      in.skipBytes(in.readableBytes());
       return;
     }
     if (!helloReceived) {
@@ -114,7 +115,7 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
     in.skipBytes(Integer.BYTES);
     ByteBuf body = in.readSlice(length);
     if (length >= ElectionMessage.MIN_BYTES) {
-      // a message below the minimum length is skipped, as in Apache ZooKeeper
+      // As in Apache ZooKeeper, an election message shorter than the minimum length is ignored.
       receivedInThisRead = true;
       listener.onMessage(
           peer, ElectionMessage.read(new JuteReader(body, ElectionMessage.MAX_BYTES)));
@@ -168,7 +169,9 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext context) {
-    helloReceived = true; // disarms the hello timeout
+    // Setting this flag keeps the timeout for the peer's initial message from firing after this
+    // handler is removed.
+    helloReceived = true;
   }
 
   @Override

@@ -28,7 +28,8 @@ final class AddWatchHandler implements ZkReadRequestHandler<AddWatch.Request> {
       case PERSISTENT -> client.watches().addPersistent(request.path(), client);
       case PERSISTENT_RECURSIVE -> client.watches().addRecursive(request.path(), client);
       default -> {
-        // Apache ZooKeeper fails to decode an unknown mode, so the error is not BADARGUMENTS.
+        // For an unknown watch mode Apache ZooKeeper fails while decoding, so it returns
+        // MARSHALLINGERROR rather than BADARGUMENTS.
         return ZkResponseBody.error(KeeperError.MARSHALLING_ERROR);
       }
     }

@@ -12,7 +12,8 @@ final class CheckWatchesHandler implements ZkReadRequestHandler<CheckWatches.Req
   @Override
   public CheckWatches.Request decode(JuteReader reader) {
     CheckWatches.Request request = CheckWatches.Request.read(reader);
-    RequestedWatcherType.fromCode(request.type()); // an unknown watcher type is a decoding error
+    // This call throws for an unknown watcher type, so that the request fails as a decoding error.
+    RequestedWatcherType.fromCode(request.type());
     return request;
   }
 

@@ -26,8 +26,8 @@ final class GetAllChildrenNumberHandler
   @Override
   public ZkResponseBody handle(
       GetAllChildrenNumber.Request request, ZkServerConnectionState client) {
-    // For the path "", Apache ZooKeeper also counts the root itself, because "/" is a path below
-    // "".
+    // When the requested path is the empty string, Apache ZooKeeper counts the root "/" as one of
+    // its descendants, so add one.
     int rootAdjustment = request.path().isEmpty() ? 1 : 0;
     return ZkReadHandlerUtils.readZnode(
         client,

@@ -12,7 +12,8 @@ final class RemoveWatchesHandler implements ZkReadRequestHandler<RemoveWatches.R
   @Override
   public RemoveWatches.Request decode(JuteReader reader) {
     RemoveWatches.Request request = RemoveWatches.Request.read(reader);
-    RequestedWatcherType.fromCode(request.type()); // an unknown watcher type is a decoding error
+    // This call throws for an unknown watcher type, so that the request fails as a decoding error.
+    RequestedWatcherType.fromCode(request.type());
     return request;
   }
 

@@ -68,7 +68,9 @@ class ElectionConnectionManagerTest {
       peer.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       peer.getOutputStream().write(bytes(hello()::write));
       peer.getOutputStream().write(vote());
-      while (lane.depth() < 3) { // the hello, the vote and the task that resumes reading
+      while (lane.depth() < 3) {
+        // Wait until three tasks are queued: the peer's initial message, its vote, and the task
+        // that resumes reading.
         Thread.onSpinWait();
       }
       election.stop();
