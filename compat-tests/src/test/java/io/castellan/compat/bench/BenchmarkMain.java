@@ -193,7 +193,7 @@ public final class BenchmarkMain {
       for (BenchmarkPhase phase : phases) {
         switch (phase) {
           case START -> {
-            // Startup time has already been measured, on separate servers.
+            // The startup phase has already run, on its own server processes.
           }
           case MEMORY -> measureIdleMemory(apache, castellan);
           case GET -> {
@@ -210,16 +210,16 @@ public final class BenchmarkMain {
                   apache, castellan, "set", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
           case ALONE -> measureSequentialGetLatency(apache, castellan);
           case PRODUCE, SMALL, ACKSALL, CONSUME, IDLE -> {
-            // SingleBrokerBenchmark runs these phases later.
+            // SingleBrokerBenchmark runs the single-broker Kafka phases later.
           }
           case LATENCY, REPLICATE, QUIET, GAP, FAILOVER, PARTITIONS, RESTART, MANY, COLD -> {
-            // These phases run later, on separate servers.
+            // These Kafka phases run later and start their own servers.
           }
           case COMMITS, TRANSACTIONS, REBALANCE, OFFSETS -> {
-            // These phases run later, on separate servers.
+            // The coordinator phases run later and start their own servers.
           }
           case SNAPSHOT, TREE, WATCH, ENSEMBLE, ELECTION -> {
-            // These phases run later, on separate servers.
+            // These ZooKeeper phases run later and start their own servers.
           }
         }
       }
@@ -343,7 +343,10 @@ public final class BenchmarkMain {
     return "/bench-" + ++rootCounter;
   }
 
-  /** Reports the minimum of several alternating measurements, because noise only adds to a cost. */
+  /**
+   * Measures Apache and Castellan alternately for several rounds and reports the minimum of each,
+   * because noise can only increase a measured cost.
+   */
   private void compareMinimum(
       String description,
       double goal,
@@ -359,7 +362,9 @@ public final class BenchmarkMain {
     add(BenchmarkResult.atMost(description, apacheMin, castellanMin, goal));
   }
 
-  /** Reports the maximum of several alternating measurements. */
+  /**
+   * Measures Apache and Castellan alternately for several rounds and reports the maximum of each.
+   */
   private void compareMaximum(
       String description,
       double goal,

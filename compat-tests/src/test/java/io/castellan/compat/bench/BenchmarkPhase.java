@@ -99,8 +99,8 @@ enum BenchmarkPhase {
   }
 
   /**
-   * Returns whether this phase runs on the Apache and Castellan servers that the memory phase and
-   * the basic ZooKeeper phases share.
+   * Returns whether this phase reuses already running servers. The idle memory phase and the
+   * ZooKeeper getData, create and setData phases share one set of Apache and Castellan servers.
    */
   boolean usesSharedServers() {
     return switch (this) {

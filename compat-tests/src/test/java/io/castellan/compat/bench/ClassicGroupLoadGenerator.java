@@ -50,8 +50,8 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
     Member first = members.get(0);
     Await.until(
         "the group coordinator to accept the first member", TIMEOUT, first::joinAsFirstMember);
-    // The rebalance cannot complete until the first member rejoins, so all others join the same
-    // generation.
+    // The group's first member rejoins last. The rebalance cannot complete without it, so all other
+    // members join the same generation.
     for (Member otherMember : members.subList(1, count)) {
       otherMember.connection.write(otherMember.join());
     }

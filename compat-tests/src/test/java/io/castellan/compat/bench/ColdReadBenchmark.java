@@ -62,13 +62,16 @@ final class ColdReadBenchmark {
    * The results of one round. Latencies are p99 values in microseconds, from a record's scheduled
    * send time to its consumption.
    *
-   * @param readMegabytes the cold reader's throughput in MB/s
-   * @param stolenMs the CPU steal time while the cold reader ran
+   * @param readMegabytes the throughput in MB/s of the consumer that reads the log from disk
+   * @param stolenMs the CPU steal time while that consumer ran
    */
   private record RoundResult(
       double baseline, double withReader, double readMegabytes, long stolenMs) {}
 
-  /** The medians over several rounds, and the worst latency measured while the cold reader ran. */
+  /**
+   * The median results over several rounds, and the worst latency measured while another consumer
+   * read the log from disk.
+   */
   private record Summary(double baseline, double withReader, double worst, double readMegabytes) {
     static Summary of(List<RoundResult> rounds) {
       return new Summary(
@@ -98,7 +101,8 @@ final class ColdReadBenchmark {
     rows.accept(
         BenchmarkResult.castellanAtMost(
             SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown(), 2));
-    // Also report the cold reader's throughput, to show whether low latency comes at its expense.
+    // Also report the throughput of the consumer that reads from disk, to show whether low latency
+    // at the log end is achieved by slowing that consumer down.
     rows.accept(
         BenchmarkResult.withoutGoal(
             READER_THROUGHPUT_LABEL, apache.readMegabytes, castellan.readMegabytes));
@@ -132,8 +136,8 @@ final class ColdReadBenchmark {
         BenchmarkMain.requireSuccess(loadGenerator.createTopic(target, TOPIC));
         BenchmarkMain.requireSuccess(
             loadGenerator.produce(target, TOPIC, RECORDS, BenchmarkLoadGenerator.RECORD_SIZE, "1"));
-        // Evict once before measuring: the first eviction is slow, because all data must be
-        // flushed.
+        // Evict the log from the page cache once before measuring. The first eviction is slow,
+        // because all data must be flushed to disk.
         LinuxBenchmarkUtils.evictFromPageCache(logFiles(directory));
         List<RoundResult> rounds = measure(servers, tail, reader, directory);
         rounds.forEach(round -> System.err.println(name + " " + round));

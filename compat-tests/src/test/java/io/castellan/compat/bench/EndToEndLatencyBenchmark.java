@@ -18,8 +18,8 @@ final class EndToEndLatencyBenchmark {
   private static final int SECONDS = 40;
 
   /**
-   * The unmeasured start of each round, during which the client's JIT compilation takes CPU from
-   * both the client and the server.
+   * The warm-up period at the start of each round. It is not measured, because the client's JIT
+   * compilation then takes CPU from both the client and the server.
    */
   private static final int WARM_UP_SECONDS = 28;
 

@@ -18,7 +18,10 @@ final class LargeClusterBenchmark {
           "auto.leader.rebalance.enable=false",
           "controller.socket.timeout.ms=120000");
 
-  /** The durations measured on one cluster, in seconds. */
+  /**
+   * The times, in seconds, that one cluster took for topic creation, controller failover and leader
+   * failover.
+   */
   private record Measurements(double creation, double controller, double kill) {}
 
   private final BenchmarkLoadGenerator loadGenerator;

@@ -23,7 +23,10 @@ final class ManyPartitionsBenchmark {
   private static final double GIB =
       Double.parseDouble(System.getProperty("castellan.bench.gib", "1"));
 
-  /** The number of partitions for the {@code many} phase, created in topics of 1,000. */
+  /**
+   * The number of partitions in the benchmark phase named {@code many}. They are created as topics
+   * of 1,000 partitions each.
+   */
   private static final int MAX_PARTITIONS =
       Integer.getInteger("castellan.bench.partitions", 20_000);
 

@@ -22,7 +22,8 @@ final class ReplicationBenchmark {
       List.of("default.replication.factor=3", "min.insync.replicas=2");
 
   /**
-   * The results for one cluster. CPU cost and throughput are the best of several rounds.
+   * The replication benchmark results for one cluster. CPU cost and throughput are the best of
+   * several rounds.
    *
    * @param idleMib resident memory before any client connected
    */

@@ -55,7 +55,8 @@ final class SingleBrokerBenchmark implements AutoCloseable {
 
   void run(Set<BenchmarkPhase> phases) {
     if (phases.contains(BenchmarkPhase.IDLE)) {
-      // Measure idle connections first, because memory freed after a load would hide their cost.
+      // Measure the memory cost of idle connections first. After a load test, the connections could
+      // reuse freed memory, which would hide their cost.
       measureIdleConnections();
     }
     if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {
@@ -172,8 +173,8 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   }
 
   /**
-   * Measures each target in turn and reports the best of several rounds, because noise only adds to
-   * a cost.
+   * Measures each broker under test in turn and reports its best result over several rounds,
+   * because noise can only increase a measured cost.
    */
   private void compare(
       BiFunction<Double, Double, Double> better,

@@ -16,7 +16,7 @@ import org.apache.kafka.common.TopicPartition;
 public final class AwaitGroupCoordinatorLoad {
   private AwaitGroupCoordinatorLoad() {}
 
-  /** Fails if an offset is missing. */
+  /** Runs the program, and fails if any group has no committed offset. */
   public static void main(String[] args) throws Exception {
     TopicPartition partition = new TopicPartition(args[1], 0);
     Map<String, ListConsumerGroupOffsetsSpec> specs = new HashMap<>();

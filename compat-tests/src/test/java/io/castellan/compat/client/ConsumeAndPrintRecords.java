@@ -96,7 +96,10 @@ public final class ConsumeAndPrintRecords {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** Isolates the header API, which exists since 0.11. */
+  /**
+   * Formats a record's headers. It is a separate class so that it is never loaded with client
+   * libraries before 0.11, which have no header API.
+   */
   private static final class Headers {
     static String text(ConsumerRecord<byte[], byte[]> record) {
       StringBuilder all = new StringBuilder();

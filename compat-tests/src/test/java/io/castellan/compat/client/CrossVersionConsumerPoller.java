@@ -17,7 +17,8 @@ final class CrossVersionConsumerPoller {
     }
   }
 
-  @SuppressWarnings("unchecked") // The older libraries declare this return type.
+  // The cast is safe, because poll(long) in older Kafka clients also returns ConsumerRecords.
+  @SuppressWarnings("unchecked")
   private static ConsumerRecords<byte[], byte[]> pollForMs(
       KafkaConsumer<byte[], byte[]> consumer, long ms) {
     try {

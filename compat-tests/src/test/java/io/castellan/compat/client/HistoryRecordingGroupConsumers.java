@@ -142,7 +142,9 @@ public final class HistoryRecordingGroupConsumers {
     try {
       consumer.commitSync();
     } catch (KafkaException rebalanced) {
-      return; // The next owner of the partitions resumes from the last committed offset.
+      // The commit failed, typically because of a rebalance. The partitions' next owner resumes
+      // from the last committed offset.
+      return;
     }
     for (TopicPartition partition : read) {
       journal.println("committed " + partition.partition() + " " + consumer.position(partition));

@@ -22,7 +22,9 @@ import org.apache.kafka.common.TopicPartition;
  * which are still served. Each topic is in its own log directory, and the program first waits until
  * {@code FAILED} directories are offline. Arguments: {@code BOOTSTRAP FAILED}.
  */
-@SuppressWarnings("NullAway") // results are looked up only by the keys that were requested
+// map lookups never return null, because each admin result is read only with the keys that were
+// requested
+@SuppressWarnings("NullAway")
 public final class LogDirFailureScenario {
   private static final List<String> TOPICS = List.of("one", "two");
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(50);
@@ -45,7 +47,9 @@ public final class LogDirFailureScenario {
       }
       int failed = Integer.parseInt(args[1]);
       long deadline = System.nanoTime() + TIMEOUT_NANOS;
-      scenario.write(); // the broker notices a failed directory only on I/O
+      // write first, because the broker detects a failed log directory only when it performs I/O on
+      // it
+      scenario.write();
       while (scenario.failedLogDirs() != failed
           || scenario.topicsWithLeader().size() != TOPICS.size() - failed) {
         if (System.nanoTime() > deadline) {

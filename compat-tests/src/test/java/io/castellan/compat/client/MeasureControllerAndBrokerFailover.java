@@ -102,7 +102,8 @@ public final class MeasureControllerAndBrokerFailover {
     CreateTopicsResult creation = admin.createTopics(List.of(newTopic));
     while (!hasLeaders(topic, partitions, NO_BROKER) || !hasLogs(topic)) {
       if (creation.all().isCompletedExceptionally()) {
-        // the retry fails harmlessly if the topic exists
+        // Retry the failed topic creation. If the topic was created after all, the retry fails
+        // harmlessly.
         creation = admin.createTopics(List.of(newTopic));
       }
       pause(topic, startNanos);
@@ -137,7 +138,8 @@ public final class MeasureControllerAndBrokerFailover {
         == partitions;
   }
 
-  @SuppressWarnings("NullAway") // the result contains the requested topic
+  // the lookup is never null, because the describeTopics result contains the requested topic
+  @SuppressWarnings("NullAway")
   private List<TopicPartitionInfo> describe(String topic) throws Exception {
     try {
       return admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic).partitions();

@@ -20,7 +20,7 @@ public final class MeasurePartitionLeaderFailover {
 
   private MeasurePartitionLeaderFailover() {}
 
-  /** Fails if any send fails. */
+  /** Runs the failover measurement, and fails if any record cannot be sent. */
   public static void main(String[] args) throws Exception {
     ProcessHandle broker = ProcessHandle.of(Long.parseLong(args[3])).orElseThrow();
     AtomicLong acknowledged = new AtomicLong();

@@ -42,7 +42,8 @@ public final class MeasureTopicCreation {
     }
   }
 
-  @SuppressWarnings("NullAway") // the result contains the requested topic
+  // the lookup is never null, because the describeTopics result contains the requested topic
+  @SuppressWarnings("NullAway")
   private static long countPartitionsWithLeader(Admin admin, String topic) throws Exception {
     return admin
         .describeTopics(List.of(topic))

@@ -30,7 +30,9 @@ import org.apache.kafka.common.config.ConfigResource;
  * DIRECTORY_A DIRECTORY_B [retention]}. With the last argument it also waits for retention to
  * delete segments.
  */
-@SuppressWarnings("NullAway") // results are looked up only by the keys that were requested
+// map lookups never return null, because each admin result is read only with the keys that were
+// requested
+@SuppressWarnings("NullAway")
 public final class PartitionLogAdminScenario {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
@@ -57,8 +59,8 @@ public final class PartitionLogAdminScenario {
       if (args.length > 3) {
         scenario.retention();
       }
-      // Move the replica last, because an Apache Kafka broker occasionally loses the log or the
-      // directory after a move.
+      // Move the replica between log directories as the last step, because an Apache Kafka broker
+      // occasionally loses the log or the directory after such a move.
       scenario.move(args[1], args[2]);
     }
   }
@@ -141,7 +143,7 @@ public final class PartitionLogAdminScenario {
         deleted -> Long.toString(deleted.lowWatermark()));
   }
 
-  /** Formats a successful result. */
+  /** Formats the value of a successful admin operation as text. */
   private interface ResultFormatter<T> {
     String of(T result) throws Exception;
   }

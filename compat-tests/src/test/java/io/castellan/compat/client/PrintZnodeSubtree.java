@@ -84,8 +84,8 @@ public final class PrintZnodeSubtree {
   }
 
   /**
-   * Counts a response. Children are requested before their parent's response is counted, so the
-   * count reaches zero only once.
+   * Decrements the count of outstanding requests and signals completion at zero. A znode's children
+   * are requested before its own response is counted, so the count cannot reach zero early.
    */
   private void onResponse() {
     if (outstanding.decrementAndGet() == 0) {

@@ -70,7 +70,7 @@ public final class RecreateTopicUntilKilled {
       CompletableFuture.anyOf(failure, scenario.server.onExit())
           .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } finally {
-      // close both clients at once, or they would retry the dead server forever
+      // close the clients without waiting, or they would keep retrying against the killed server
       scenario.producer.close(Duration.ZERO);
       scenario.admin.close(Duration.ZERO);
     }
@@ -97,7 +97,10 @@ public final class RecreateTopicUntilKilled {
     delete();
   }
 
-  /** Schedules the kill after a short random delay if this is the chosen step. */
+  /**
+   * Schedules the kill of the server process after a short random delay, if the current step is the
+   * one given on the command line.
+   */
   private void beginStep() {
     if (++steps == killAt) {
       int delayUs = new Random().nextInt(20_000);

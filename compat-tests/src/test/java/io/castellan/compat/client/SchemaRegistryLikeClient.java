@@ -72,7 +72,8 @@ public final class SchemaRegistryLikeClient {
     while (consumer.position(partition) <= offset) {
       read();
     }
-    // A writer elected in the meantime may have registered a higher number.
+    // The stored number may be higher than the one just written, if another writer was elected in
+    // the meantime.
     if (registry.getOrDefault(subject, -1) < number) {
       throw new IllegalStateException(subject + " " + number + " is not in " + registry);
     }

@@ -40,7 +40,7 @@ public final class ShareGroupScenario implements AutoCloseable {
     this.bootstrap = bootstrap;
     this.topic = topic;
     this.group = group;
-    // The long linger puts all records before a flush into one batch.
+    // A long linger.ms makes the producer put all records sent before a flush into one batch.
     this.producer =
         new KafkaProducer<>(
             clientConfig("linger.ms", "20000"), new StringSerializer(), new StringSerializer());
@@ -85,7 +85,8 @@ public final class ShareGroupScenario implements AutoCloseable {
       try (KafkaShareConsumer<String, String> first = join("batch_optimized")) {
         awaitFirstDelivery(first);
         send(10);
-        // The batch is delivered whole, although it exceeds max.poll.records.
+        // The share consumer receives the whole batch of ten records, although that exceeds
+        // max.poll.records.
         print("first", take(first, 10, ShareGroupScenario::ackTypeByValue));
         print("first again", take(first, 3, (consumer, record) -> AcknowledgeType.ACCEPT));
         send(6);
@@ -110,7 +111,8 @@ public final class ShareGroupScenario implements AutoCloseable {
       producer.flush();
       consumer.poll(POLL).forEach(found::add);
     }
-    // Drain the records that were produced while the first was in flight.
+    // Consume and acknowledge the extra records that were produced before the first one was
+    // delivered.
     while (!found.isEmpty()) {
       found.forEach(consumer::acknowledge);
       commit(consumer);

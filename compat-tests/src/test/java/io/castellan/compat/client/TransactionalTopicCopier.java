@@ -64,14 +64,17 @@ public final class TransactionalTopicCopier {
     }
   }
 
-  /** Copies until all records are done, or throws an error that requires new clients. */
+  /**
+   * Copies records until all are copied. Throws on any error after which the producer and consumer
+   * must be recreated.
+   */
   private boolean run() {
     Map<String, String> producerConfig =
         Map.of(
             "transactional.id", args[3],
             "transaction.timeout.ms", "20000",
-            // A producer that is fenced while sending offsets gets no error and blocks until this
-            // timeout.
+            // A producer that is fenced while sending offsets gets no error and blocks until
+            // max.block.ms expires.
             "max.block.ms", "15000",
             "linger.ms", "5");
     try (KafkaProducer<byte[], byte[]> producer =

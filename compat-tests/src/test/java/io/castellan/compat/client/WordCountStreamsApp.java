@@ -27,7 +27,7 @@ public final class WordCountStreamsApp {
     config.put("default.value.serde", Serdes.String().getClass().getName());
     config.put("auto.offset.reset", "earliest");
     config.put("cache.max.bytes.buffering", "0");
-    // replaces cache.max.bytes.buffering since Kafka 3.4
+    // statestore.cache.max.bytes replaces cache.max.bytes.buffering since Kafka 3.4
     config.put("statestore.cache.max.bytes", "0");
     try (InputStream in = Files.newInputStream(Path.of(args[2]))) {
       config.load(in);

@@ -42,7 +42,8 @@ public final class ZkAuthScenario {
     Path krb5Conf = Path.of(args[2]).resolveSibling("krb5.conf");
     if (Files.exists(krb5Conf)) {
       System.setProperty("java.security.krb5.conf", krb5Conf.toString());
-      // The server's IP address has no host name in the realm.
+      // Set the server's Kerberos principal explicitly, because the client cannot derive it from
+      // the server's IP address.
       System.setProperty(
           "zookeeper.server.principal", Files.readString(krb5Conf.resolveSibling("principal")));
     }

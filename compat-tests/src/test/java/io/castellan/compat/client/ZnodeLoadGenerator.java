@@ -73,8 +73,8 @@ public final class ZnodeLoadGenerator {
     for (int i = 0; i < operations; i++) {
       if (rate > 0) {
         long due = startNanos + (long) (i * 1e9 / rate);
-        // Send up to a millisecond early, because a wake-up per operation would cost more than the
-        // operation.
+        // Send operations up to a millisecond ahead of schedule, because sleeping before each one
+        // would cost more than the operation itself.
         while (due - System.nanoTime() > EARLY_NANOS) {
           LockSupport.parkNanos(EARLY_NANOS);
         }

@@ -69,7 +69,8 @@ public final class ZnodeTestDataWriter {
           List.of(Op.setData(changed, data(5), -1), Op.check(changed, 99), Op.delete(changed, -1)));
       throw new IllegalStateException("A multi with a failing check unexpectedly succeeded");
     } catch (KeeperException.BadVersionException expected) {
-      // The whole multi fails and is logged as an error transaction.
+      // The failed version check makes the whole multi fail, which puts an error transaction in the
+      // transaction log.
     }
   }
 

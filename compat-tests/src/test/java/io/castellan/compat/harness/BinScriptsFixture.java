@@ -45,7 +45,8 @@ public final class BinScriptsFixture {
       writeJar(target.resolve("castellan-server.jar"));
       writeJar(build.resolve("castellan-server.jar"));
       Files.writeString(build.resolve("version"), BUILD + "\n");
-      // Mark the class-data archive as failed, because classes in directories cannot be archived.
+      // Create the marker file for a failed class data sharing (CDS) archive, because the JVM
+      // cannot archive classes that are loaded from directories.
       String java = Runtime.version().toString().replaceAll("[^0-9A-Za-z.]", "_");
       Files.createFile(build.resolve("classes-" + java + ".jsa.failed"));
       Files.writeString(target.resolve("dist").resolve("current"), BUILD + "\n");

@@ -90,7 +90,7 @@ public final class BlackholeProxy implements AutoCloseable {
         }
       }
     } catch (IOException closed) {
-      // The proxy was closed.
+      // The proxy's listening socket was closed, so stop accepting connections.
     }
   }
 

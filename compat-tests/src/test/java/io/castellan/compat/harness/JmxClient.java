@@ -64,7 +64,8 @@ public final class JmxClient implements AutoCloseable {
       try {
         describeBean(name, descriptions);
       } catch (InstanceNotFoundException unregistered) {
-        // Apache's servers unregister an MBean when the object that it describes goes away.
+        // Skip an MBean that was unregistered after it was listed. Apache's servers unregister an
+        // MBean when the object that it describes goes away.
       }
     }
     return descriptions;

@@ -120,7 +120,8 @@ public record ReleasedCastellanBuild(String commit) {
               .filter(name -> name.endsWith(".java"))
               .toList());
     }
-    // Only the server module has resources; the classes are compiled next to them.
+    // Compile the classes into the server module's resource directory, so that one class path entry
+    // holds both. No other module has resources.
     Path classes = work.resolve("server/src/main/resources");
     runJdkTool(
         work,

@@ -102,7 +102,8 @@ final class HistoryRecordingZkClient implements Runnable {
                 ? RawZkRequestFactory.setData(path, RawZkRequestFactory.utf8(value), -1)
                 : RawZkRequestFactory.create(path, value));
     if (response.error() != 0) {
-      // The session expired or moved, so the write's outcome stays unknown.
+      // The session expired or moved to another server, so it remains unknown whether the write was
+      // applied.
       session.close();
       return;
     }

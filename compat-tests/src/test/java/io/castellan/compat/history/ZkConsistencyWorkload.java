@@ -137,7 +137,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
               responses.add(session.call(request));
               return true;
             } catch (IOException unreachable) {
-              // Try the next server.
+              // The attempt failed on this ZooKeeper server, so try the next one.
             }
           }
           return false;

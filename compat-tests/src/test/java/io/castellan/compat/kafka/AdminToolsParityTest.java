@@ -46,7 +46,10 @@ class AdminToolsParityTest {
     compare(release, recorder -> ConfigsCliScenario.run(recorder, files));
   }
 
-  /** The group output of the 4.x tools is compared in {@link Kafka4ToolsParityTest}. */
+  /**
+   * Covers the kafka-consumer-groups tool up to Kafka 3.9. The 4.x tool is covered by {@link
+   * Kafka4ToolsParityTest}.
+   */
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void consumerGroupsToolOutputMatchesApacheKafka(ApacheRelease release) {
@@ -63,7 +66,7 @@ class AdminToolsParityTest {
         "KAFKA_0_11_0_3",
         "KAFKA_1_1_1"
       })
-  void oldConsumerGroupToolOutputMatchesApacheKafka(ApacheRelease release) {
+  void consumerGroupsToolOfOldReleasesMatchesApacheKafka(ApacheRelease release) {
     compare(
         release,
         recorder -> LegacyConsumerGroupsCliScenario.run(recorder, WORKSPACE.directory("files")));

@@ -109,8 +109,9 @@ class ApacheBrokersOnCastellanZkTest {
     try {
       pair.awaitRegistered(other);
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-      // The broker pinged at most a third of the timeout before the pause, and the server checks
-      // for expiry once per tick.
+      // The session expires no sooner than two thirds of its timeout after the pause, because the
+      // broker pings every third of the timeout. It may expire late, because ZooKeeper checks for
+      // expiry only once per tick.
       assertTrue(
           elapsed.compareTo(ApacheBrokerPair.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3)) > 0,
           elapsed::toString);

@@ -24,7 +24,8 @@ final class BasicKafkaCliScenario {
 
   private BasicKafkaCliScenario(KafkaCliTranscriptRecorder recorder) {
     this.recorder = recorder;
-    // The console producer and GetOffsetShell of 2.7 are the last that take --broker-list.
+    // Pass --broker-list to the console producer and GetOffsetShell of releases before 3.0, and
+    // --bootstrap-server to later ones.
     brokerOption = recorder.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list";
     prefix = "v" + recorder.release().version().replace('.', '-');
   }
@@ -143,8 +144,8 @@ final class BasicKafkaCliScenario {
     recorder.run(CONSUMER_GROUPS, "--describe --state --group " + group);
     recorder.run(CONSUMER_GROUPS, "--describe --members --group " + group);
     if (!recorder.release().isAtLeast(4, 0)) {
-      // KIP-1043: a 4.x tool reports a missing group differently with DescribeGroups v6, which
-      // 3.4.1 does not support.
+      // Describe a nonexistent group only with tools before 4.0. A 4.x tool reports it differently
+      // when the broker supports DescribeGroups v6 (KIP-1043), which Apache Kafka 3.4.1 does not.
       recorder.run(CONSUMER_GROUPS, "--describe --group " + prefix + "-nobody");
     }
   }

@@ -59,13 +59,14 @@ class BrokerCrashDurabilityTest {
    */
   @Test
   void keepsEveryAcknowledgedRecordOfRecreatedTopic(@TempDir Path directory) {
-    // Checkpoint log start offsets often enough that most incarnations of the topic appear in the
-    // checkpoint.
+    // Checkpoint log start offsets every second, so that a checkpoint is written for most of the
+    // topics that are created and deleted under the same name.
     List<String> brokerConfig = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
-        // successive rounds kill the broker at each of the client's five steps in turn
+        // The client cycles through five steps from topic creation to deletion. Each round kills
+        // the broker at a different one of them.
         int killAt = 52 + 7 * round;
         List<String> acknowledged;
         try (ZkAndBrokerProcesses servers =
@@ -153,8 +154,8 @@ class BrokerCrashDurabilityTest {
   }
 
   /**
-   * Extracts the topic incarnation from a line of the form {@code partition offset
-   * run-1-topic-record}.
+   * Extracts which re-creation of the topic a record belongs to, from a line of the form {@code
+   * partition offset run-1-topic-record}.
    */
   private static String topicIncarnation(String line) {
     return line.substring(line.lastIndexOf(' ') + 1, line.lastIndexOf('-'));

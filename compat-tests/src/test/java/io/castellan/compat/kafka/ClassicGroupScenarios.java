@@ -26,7 +26,8 @@ import java.util.regex.Pattern;
  * with its own groups. Round n sends each request in version n, or in the nearest supported
  * version.
  */
-@SuppressWarnings("NullAway") // the broker is expected to respond
+// a response is null only if the broker closes the connection, which these scenarios do not expect
+@SuppressWarnings("NullAway")
 final class ClassicGroupScenarios implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern MEMBER_ID =
@@ -90,7 +91,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
     oneMember();
     twoMembers();
     if (groupMaxSizeIsThree && versions.applyAsInt(ApiKey.JOIN_GROUP) < 4) {
-      // from JoinGroup v4 on, new members are first pending, which delays the rebalance
+      // The group.max.size scenario runs only before JoinGroup v4. From v4 on, a new member is
+      // pending until it rejoins with its assigned member id, which delays the rebalance.
       groupAtMaxSize();
     }
     if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= FIRST_STATIC_MEMBERSHIP_VERSION) {
@@ -123,7 +125,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     return topics.get("t").toString();
   }
 
-  // ---- groups without members ----
+  // The following scenarios use groups that have no members.
 
   private void unknownGroup(RawClassicGroupClient nonMember) throws IOException {
     RawClassicGroupClient unknownMember = nonMember.withMemberId("m").withGeneration(1);
@@ -212,7 +214,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     record("join, with an id", nonMember.withMemberId("m").join());
   }
 
-  // ---- groups with members ----
+  // The following scenarios use groups that have members.
 
   /**
    * Joins the group as a real client does, retrying with the assigned member id after
@@ -317,8 +319,9 @@ final class ClassicGroupScenarios implements AutoCloseable {
   }
 
   /**
-   * Records a rejected join. A pending member id is released, because the group would otherwise
-   * wait for it.
+   * Records the response to a JoinGroup that is expected to be rejected. If the broker assigned a
+   * member id with MEMBER_ID_REQUIRED, that member leaves again, because the group would otherwise
+   * wait for it to join.
    */
   private void recordRejectedJoin(
       String label, RawClassicGroupClient other, JoinGroup.Response response) throws IOException {
@@ -416,7 +419,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
         "four members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 4);
     record("full group, the first is too late", first.join());
     for (RawClassicGroupClient other : List.of(second, third, fourth)) {
-      // any of these members may be the group leader
+      // Record only the error code and generation, because the rest of the response depends on
+      // which member became the group leader.
       JoinGroup.Response joined = other.endJoin();
       record("full group, another", joined.errorCode() + " generation " + joined.generationId());
     }
@@ -462,7 +466,7 @@ final class ClassicGroupScenarios implements AutoCloseable {
     record("static, describe when removed", describeSorted(replacement));
   }
 
-  // ---- normalizing unordered fields ----
+  // The following methods sort response fields whose order is unspecified.
 
   /** Sorts the members, which the leader receives in no particular order. */
   private static JoinGroup.Response withSortedMembers(JoinGroup.Response response) {
@@ -483,7 +487,8 @@ final class ClassicGroupScenarios implements AutoCloseable {
   private String describeSorted(RawClassicGroupClient client) throws IOException {
     DescribeGroups.Response response = client.describe();
     DescribeGroups.Response.DescribedGroup group = response.groups().get(0);
-    // Members without an alias yet sort last.
+    // Sort the members by their stable aliases. A member that has no alias yet gets the key "~" and
+    // sorts last.
     Map<String, String> members = new TreeMap<>();
     group
         .members()

@@ -92,8 +92,8 @@ final class ConfigsCliScenario {
       configs(entity + " --alter --delete-config log.retention.ms,max.connections");
       configs(entity + " --describe");
     }
-    // A numeric id of a missing broker is not tested, because the tool itself would retry for a
-    // minute.
+    // Describe a broker with a non-numeric id. The numeric id of a nonexistent broker is not
+    // tested, because the tool would retry for a minute.
     configs("--entity-type brokers --entity-name x --describe");
   }
 

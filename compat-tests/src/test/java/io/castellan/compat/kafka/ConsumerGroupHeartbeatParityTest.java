@@ -191,8 +191,8 @@ class ConsumerGroupHeartbeatParityTest {
   }
 
   /**
-   * Commits offsets in a transaction for the member of group {@code o}, with several member epochs.
-   * TxnOffsetCommit v6 is the first version with member epoch errors.
+   * Sends TxnOffsetCommit for a member of the KIP-848 group named {@code o}, with several member
+   * epochs. Version 6 is the first that returns member epoch errors.
    */
   private static void transactionalOffsets(
       ConsumerHeartbeatRecorder recorder, RawKafkaConnection connection, Uuid topic)

@@ -103,7 +103,8 @@ final class ConsumerGroupsCliScenario {
     groups(reset + " --by-duration PT0S --execute");
     groups(reset + " --to-current --execute");
     if (!recorder.release().isAtLeast(3, 0)) {
-      // Tools from 3.0 on would retry the missing partition for a minute.
+      // Reset the offset of a nonexistent partition only with tools before 3.0, because later tools
+      // retry for a minute.
       groups(reset + ":7 --to-latest --execute");
     }
     groups("--reset-offsets --all-topics --to-earliest --execute --group " + group);

@@ -92,7 +92,9 @@ class ConsumerOffsetsTopicCompatTest {
         awaitRead(RECORDS, classicGroup, consumerProtocolGroup);
         broker.kill();
 
-        consumerProtocolGroup.killAll(); // the Apache broker does not serve KIP-848 members
+        // kill the KIP-848 consumers too, because the Apache broker that starts next does not
+        // support that protocol
+        consumerProtocolGroup.killAll();
         broker = cluster.startApache(0, release);
         consumerProtocolGroup.join("second", "session.timeout.ms=6000");
         testClient.write(bootstrap, TOPIC, RECORDS);

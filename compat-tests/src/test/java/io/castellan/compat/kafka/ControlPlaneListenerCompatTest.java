@@ -200,7 +200,9 @@ class ControlPlaneListenerCompatTest {
       cluster.awaitInSync("t", 2, PARTITIONS);
       producers.awaitMore(100);
       startFollower.run();
-      cluster.awaitInSync("t", 3, PARTITIONS); // the leader sends AlterPartition
+      // the partition leader sends AlterPartition to the controller to add the restarted follower
+      // to the ISR
+      cluster.awaitInSync("t", 3, PARTITIONS);
       producers.stopAndVerify();
     }
     cluster.run(2, ApacheCliTool.TOPICS, "--delete --topic t");

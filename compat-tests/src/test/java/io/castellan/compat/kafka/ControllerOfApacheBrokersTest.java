@@ -60,7 +60,9 @@ class ControllerOfApacheBrokersTest {
   void managesApacheBrokersThroughTopicLifecycle(String protocol, @TempDir Path directory)
       throws IOException {
     List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);
-    if (!protocol.equals("3.4")) { // Castellan detects protocol 3.4 without this setting
+    if (!protocol.equals("3.4")) {
+      // for 3.4, Castellan detects the inter-broker protocol version without
+      // inter.broker.protocol.version
       brokerConfig.add("inter.broker.protocol.version=" + protocol);
     }
     int port = PortAllocator.free();
@@ -87,7 +89,8 @@ class ControllerOfApacheBrokersTest {
       cluster.awaitDescribed(
           0, "t", "Leader: 2 Replicas: 1,2 Isr: 2", "Leader: 2 Replicas: 2,1 Isr: 2");
       produceAndConsume(cluster, 2, 2);
-      // Broker 1 deletes its replica when it comes back.
+      // Delete a topic while broker 1 is down. The broker must delete its replica after it
+      // restarts.
       cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
       assertTrue(containsFile(cluster.directory(1), "gone-0"));
       broker1 = cluster.startApache(1, ApacheRelease.KAFKA_3_4_1);

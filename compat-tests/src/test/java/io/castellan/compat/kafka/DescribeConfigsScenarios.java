@@ -9,7 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Sends DescribeConfigs requests for topics and brokers, and records the responses. */
-@SuppressWarnings("NullAway") // the broker is expected to respond
+// a response is null only if the broker closes the connection, which these scenarios do not expect
+@SuppressWarnings("NullAway")
 final class DescribeConfigsScenarios {
   private static final byte TOPIC = 2;
   private static final byte BROKER = 4;

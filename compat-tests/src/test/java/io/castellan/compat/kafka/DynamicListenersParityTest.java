@@ -57,7 +57,9 @@ class DynamicListenersParityTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the ZooKeeper resource only needs to stay open
+  // the ZooKeeper server in the try-with-resources is never referenced; it only needs to keep
+  // running
+  @SuppressWarnings("try")
   void dynamicListenerChangesMatchApacheKafka() {
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort);
@@ -89,7 +91,9 @@ class DynamicListenersParityTest {
     }
   }
 
-  @SuppressWarnings("try") // the restarted broker is used only through its ports
+  // the restarted broker in the try-with-resources is never referenced; the test reaches it through
+  // its ports
+  @SuppressWarnings("try")
   private String runScenario(ApacheCliToolRunner tools, String name, BrokerStarter starter) {
     Path directory = WORKSPACE.directory(name);
     int port = PortAllocator.free();
@@ -136,7 +140,8 @@ class DynamicListenersParityTest {
     addConfig(recorder, "listeners=[" + bothListeners + ",NEW://127.0.0.1:1]");
     addConfig(recorder, "advertised.listeners=[" + bothListeners + ",NEW://127.0.0.1:1]");
     addConfig(recorder, "listener.security.protocol.map=[PLAINTEXT:SASL_PLAINTEXT,OUT:PLAINTEXT]");
-    // Unlike the changes above, this one is accepted and takes effect on restart.
+    // Unlike the invalid listener changes before it, this SASL mechanism change is accepted and
+    // takes effect on restart.
     addConfig(recorder, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
   }
 

@@ -47,7 +47,8 @@ class EncryptedConfigCompatTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the server resources only need to stay open
+  // the servers in the try-with-resources are never referenced; they only need to keep running
+  @SuppressWarnings("try")
   void apacheKafkaAndCastellanDecryptEachOthersPasswords() {
     String connect = "127.0.0.1:" + zooKeeperPort;
     String listeners = "PLAINTEXT://127.0.0.1:" + plainPort + ",SSL://127.0.0.1:" + tlsPort;

@@ -34,8 +34,8 @@ class ExactlyOnceCrashTest {
   private static final int RECORDS = 3_000;
 
   /**
-   * The producer epoch exceeds this value only if every transaction bumps it: the test runs more
-   * transactions than this, but restarts the producer less often.
+   * A producer epoch that is exceeded only if every transaction bumps the epoch (KIP-890). The test
+   * runs more transactions than this number, but restarts the producer fewer times.
    */
   private static final int EPOCH_THRESHOLD = 50;
 
@@ -58,7 +58,10 @@ class ExactlyOnceCrashTest {
 
   private enum Fault {
     BOTH_KILLED,
-    /** A new client takes over from a paused one. */
+    /**
+     * The client is paused, and a new client with the same transactional id takes over and fences
+     * it.
+     */
     CLIENT_FENCED,
     BROKER_KILLED,
     CLIENT_KILLED
@@ -91,9 +94,9 @@ class ExactlyOnceCrashTest {
     }
 
     /**
-     * Returns the fault to inject. Before KIP-447, a consumer could fetch offsets that a pending
-     * transaction was about to change, so such clients must not share a group even with a fenced
-     * client.
+     * Returns the fault to inject. Clients before Kafka 2.5 are killed instead of fenced: without
+     * KIP-447, the replacement's consumer could fetch offsets that the paused client's pending
+     * transaction is about to change.
      */
     Fault fault(int faultIndex) {
       Fault fault = FAULTS.get(faultIndex % FAULTS.size());

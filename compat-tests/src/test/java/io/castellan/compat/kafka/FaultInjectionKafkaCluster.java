@@ -103,7 +103,9 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
           .filter(file -> !file.endsWith(".castellan_session"))
           .sorted(Comparator.reverseOrder())
           .map(Path::toFile)
-          .forEach(File::delete); // non-empty directories remain
+          // File.delete leaves non-empty directories in place, so the directory with the session
+          // file survives
+          .forEach(File::delete);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

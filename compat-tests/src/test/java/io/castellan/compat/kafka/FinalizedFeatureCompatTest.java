@@ -51,8 +51,9 @@ class FinalizedFeatureCompatTest {
             new MixedApacheCastellanKafkaCluster(
                 directory,
                 "127.0.0.1:" + port,
-                List.of( // a mixed cluster uses the oldest broker's protocol
-                    "zookeeper.session.timeout.ms=6000", "inter.broker.protocol.version=2.7"),
+                // inter.broker.protocol.version must be that of the oldest broker in a mixed
+                // cluster
+                List.of("zookeeper.session.timeout.ms=6000", "inter.broker.protocol.version=2.7"),
                 release);
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
       ServerProcess castellan = cluster.startCastellan(0);

@@ -43,25 +43,31 @@ class IdempotentProducerParityTest {
 
   private static final List<BatchSpec> BATCHES =
       List.of(
-          new BatchSpec(7, 0, 40, 3), // unknown producer
+          // the first batch of an unknown producer, with a nonzero sequence number
+          new BatchSpec(7, 0, 40, 3),
           new BatchSpec(7, 0, 42, 3),
-          new BatchSpec(7, 0, 42, 3), // duplicate
-          new BatchSpec(7, 0, 46, 3), // sequence gap
+          new BatchSpec(7, 0, 42, 3), // a duplicate of the previous batch
+          new BatchSpec(7, 0, 46, 3), // a batch that skips sequence numbers
           new BatchSpec(7, 0, 46, 8),
           new BatchSpec(7, 0, 44, 8),
           new BatchSpec(7, 0, 46, 8),
           new BatchSpec(7, 0, 48, 8),
           new BatchSpec(7, 0, 50, 8),
           new BatchSpec(7, 0, 52, 8),
-          new BatchSpec(7, 0, 40, 3), // duplicate older than the last five batches
-          new BatchSpec(7, 0, 46, 3), // duplicate within the last five batches
-          new BatchSpec(7, 1, 5, 7), // a new epoch must start at sequence 0
+          // a duplicate of a batch that is older than the five batches that the broker remembers
+          new BatchSpec(7, 0, 40, 3),
+          // a duplicate of one of the five batches that the broker remembers
+          new BatchSpec(7, 0, 46, 3),
+          // a new producer epoch that does not start at sequence 0, which is rejected
+          new BatchSpec(7, 1, 5, 7),
           new BatchSpec(7, 1, 0, 7),
-          new BatchSpec(7, 0, 54, 7), // fenced epoch
+          // a batch with the old producer epoch, which is now fenced
+          new BatchSpec(7, 0, 54, 7),
           new BatchSpec(7, 0, 54, 8),
           new BatchSpec(8, 3, 0, 5),
           new BatchSpec(8, 3, Integer.MAX_VALUE, 5),
-          new BatchSpec(9, 0, Integer.MAX_VALUE - 1, 5), // the sequence wraps around
+          // the sequence number wraps around to 0 after this batch
+          new BatchSpec(9, 0, Integer.MAX_VALUE - 1, 5),
           new BatchSpec(9, 0, 0, 5));
 
   /** The error code and base offset that Apache Kafka 3.4.1 returns for each batch. */

@@ -118,8 +118,8 @@ final class Kafka4CliScenario {
       recorder.run(SHARE_GROUPS, "--describe --group s");
       recorder.run(SHARE_GROUPS, "--describe --group s --verbose");
       recorder.run(SHARE_GROUPS, "--describe --group s --state");
-      // The epochs are not compared, because at this point Apache Kafka has bumped its epoch once
-      // more than Castellan.
+      // The share group's epochs are not compared, because by now Apache Kafka has bumped the group
+      // epoch once more than Castellan.
       recorder.run(
           SHARE_GROUPS, "--describe --group s --state --verbose", "(?m)^s \\S+ \\S+ Stable");
       recorder.run(SHARE_GROUPS, "--describe --group s --members");

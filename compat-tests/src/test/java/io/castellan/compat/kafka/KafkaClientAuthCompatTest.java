@@ -328,7 +328,7 @@ class KafkaClientAuthCompatTest {
 
   /** An operator, and not only a broker, may abort a hanging transaction (KIP-664). */
   @Test
-  void clusterAlterAclAllowsAbortingTransactions() throws IOException {
+  void alterAclOnClusterResourceAllowsAbortingTransactions() throws IOException {
     String dave = clientConfigFile("SASL_PLAINTEXT", login("PLAIN", "dave", "secret"));
     String operator = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
     String[] abort =
@@ -355,8 +355,8 @@ class KafkaClientAuthCompatTest {
   }
 
   /**
-   * A client with alice's token acts as alice until she expires it, but cannot create further
-   * tokens.
+   * A client that authenticates with a user's delegation token acts as that user until the token is
+   * expired, but cannot create further tokens.
    */
   @Test
   void delegationTokenAuthenticatesAsItsOwner() throws IOException {

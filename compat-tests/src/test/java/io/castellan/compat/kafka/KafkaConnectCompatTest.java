@@ -88,7 +88,9 @@ class KafkaConnectCompatTest {
         appendLines();
         awaitSinkOutput(workers);
         Map<Integer, List<String>> values = testClient.values(bootstrap, TOPIC);
-        if (release.isAtLeast(3, 4)) { // exactly-once source connectors (KIP-618)
+        if (release.isAtLeast(3, 4)) {
+          // check for duplicates only with releases that support exactly-once source connectors
+          // (KIP-618)
           assertEquals(Map.of(0, lines()), values, "each line is in the topic exactly once");
         }
       } finally {

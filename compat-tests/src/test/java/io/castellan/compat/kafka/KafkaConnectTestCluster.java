@@ -41,12 +41,14 @@ final class KafkaConnectTestCluster implements AutoCloseable {
           "status.storage.topic=connect-status",
           "status.storage.replication.factor=1",
           "status.storage.partitions=1",
-          // Source connectors write in transactions, from Kafka 3.3 on.
+          // Enable exactly-once source connectors, which write in transactions (Kafka 3.3 and
+          // later).
           "exactly.once.source.support=enabled",
-          // Detect a dead worker quickly.
+          // A short session timeout lets the Connect cluster detect a dead worker quickly.
           "session.timeout.ms=6000",
           "heartbeat.interval.ms=500",
-          // KAFKA-15693: with 0, a leader before 3.5.2 never reassigns a dead worker's tasks.
+          // Use a nonzero rebalance delay. With a delay of 0, a Connect leader before 3.5.2 never
+          // reassigns a dead worker's tasks (KAFKA-15693).
           "scheduled.rebalance.max.delay.ms=3000");
 
   private static final Pattern TASK =

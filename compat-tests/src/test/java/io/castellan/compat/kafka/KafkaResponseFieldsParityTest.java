@@ -29,7 +29,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * the classic group APIs, the log APIs and DescribeConfigs.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@SuppressWarnings("NullAway") // the fields are set in @BeforeAll
+// the static fields are never null in a test, because the @BeforeAll method sets them
+@SuppressWarnings("NullAway")
 class KafkaResponseFieldsParityTest {
   private static final List<String> BROKER_CONFIG = List.of("group.max.size=3");
 
@@ -125,9 +126,10 @@ class KafkaResponseFieldsParityTest {
   }
 
   /**
-   * Removes the places where 4.4.0 differs from 3.9.2. In 4.4.0, groups have config operations,
-   * show the previous member state during a rebalance, and are reported as missing on a commit by
-   * an unknown member; and a partition listed twice gets one response.
+   * Removes the known differences between Kafka 4.4.0 and 3.9.2 from a transcript. In 4.4.0, a
+   * group's authorized operations include config operations, DescribeGroups shows the previous
+   * member state during a rebalance, and a commit by an unknown member reports the group as
+   * missing. A partition listed twice in ListOffsets also gets only one response.
    */
   private static String normalizeTo392(String transcript) {
     return transcript

@@ -143,7 +143,8 @@ class KafkaStreamsExactlyOnceTest {
                 "producer.transaction.timeout.ms=10000"));
     config.addAll(application.config);
     if (!config.contains("group.protocol=streams")) {
-      // With the streams protocol, the broker sets the session timeout instead.
+      // Set the session timeout only for the classic protocol. With the streams group protocol, the
+      // broker sets it.
       config.add("session.timeout.ms=6000");
     }
     Path file = ApacheServerLauncher.write(directory.resolve("application.properties"), config);

@@ -24,8 +24,8 @@ class KafkaToolsParityTest {
 
   @BeforeAll
   static void startBoth() {
-    // The default build compares with 3.4.1 and castellan.matrix=full with 3.9.2, so that both
-    // releases are covered.
+    // The default build compares against Apache Kafka 3.4.1, and a build with castellan.matrix=full
+    // against 3.9.2, so that both releases are covered.
     ApacheRelease apacheRelease =
         CompatibilityMatrix.isFull() ? ApacheRelease.KAFKA_3_9_2 : ApacheRelease.KAFKA_3_4_1;
     PAIRS.add(ZkAndBrokerProcesses.apache(apacheRelease, WORKSPACE.directory("apache"), List.of()));

@@ -63,7 +63,7 @@ class KafkaZnodeLayoutParityTest {
               + " that were never set");
 
   @Test
-  void znodesMatchApacheKafkaRecording(@TempDir Path directory) throws Exception {
+  void castellanZnodesMatchThoseRecordedFromApacheKafka(@TempDir Path directory) throws Exception {
     List<String> differences = differences(recorded(), dumpZnodes(directory, false));
     List<Pattern> intended = INTENDED_DIFFERENCES.keySet().stream().map(Pattern::compile).toList();
     assertEquals(
@@ -80,7 +80,7 @@ class KafkaZnodeLayoutParityTest {
 
   @Test
   @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
-  void recordedZnodesMatchRunningApacheKafka(@TempDir Path directory) throws Exception {
+  void recordedZnodesStillMatchThoseOfRealApacheKafka(@TempDir Path directory) throws Exception {
     List<String> apache = dumpZnodes(directory, true);
     Files.write(Path.of("target", RECORDING_FILE), apache);
     assertEquals(String.join("\n", recorded()), String.join("\n", apache));

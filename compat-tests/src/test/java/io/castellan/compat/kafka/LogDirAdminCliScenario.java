@@ -44,13 +44,15 @@ final class LogDirAdminCliScenario {
 
   private void describeLogDirs() {
     recorder.run(TOPICS, "--create --topic " + topic + " --partitions 1");
-    for (int i = 0; i < 3; i++) { // one batch per record
+    for (int i = 0; i < 3; i++) {
+      // run the producer once per record, so that each record is in its own batch
       recorder.produce(List.of("value " + i), brokerOption, "--topic " + topic);
     }
     recorder.run(LOG_DIRS, "--describe --topic-list " + topic);
     recorder.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list " + brokerId);
     if (recorder.release().isAtLeast(3, 0)) {
-      // Tools before 3.0 would retry the missing broker for a minute.
+      // Include a nonexistent broker only with tools from 3.0 on, because earlier tools retry for a
+      // minute.
       recorder.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list 77," + brokerId);
     }
     recorder.run(LOG_DIRS, "--describe --topic-list no-such-topic");

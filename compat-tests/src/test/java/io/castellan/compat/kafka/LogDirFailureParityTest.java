@@ -68,7 +68,7 @@ class LogDirFailureParityTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void leadershipMovesOffFailedDirectoryWithEitherController(
+  void leadershipLeavesFailedLogDirUnderApacheOrCastellanController(
       boolean castellanIsController, @TempDir Path root) throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     String a = Files.createDirectory(root.resolve("a")).toString();
@@ -97,7 +97,8 @@ class LogDirFailureParityTest {
       other.expectLogError(EXPECTED_LOG_ERRORS);
       Path failing = root.resolve(Files.exists(root.resolve("a/t-0")) ? "a" : "b");
       Files.move(failing, root.resolve("gone"));
-      produce(cluster); // a write is needed to detect the failure
+      // the broker detects the failed log directory only when it writes to it
+      produce(cluster);
       cluster.awaitDescribed(
           0, "t", "Leader: 0 Replicas: 1,0 Isr: 0", "Leader: 1 Replicas: 1,0 Isr: 1,0");
       cluster.awaitDescribed(

@@ -191,7 +191,8 @@ class LogSegmentFilesParityTest {
   }
 
   /** Returns the files of the logs with deterministic contents, from either log directory. */
-  @SuppressWarnings("NullAway") // a file in a directory has a parent
+  // getParent() is never null here, because every file is inside a log directory
+  @SuppressWarnings("NullAway")
   private static SortedMap<String, Path> files(Path directory) throws IOException {
     TreeMap<String, Path> found = new TreeMap<>();
     for (String dir : List.of("a", "b")) {

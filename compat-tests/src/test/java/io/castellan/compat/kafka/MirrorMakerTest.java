@@ -94,8 +94,8 @@ class MirrorMakerTest {
   }
 
   /**
-   * Writes twice as many records as before. Half of the values are new, so they cannot be mistaken
-   * for duplicates.
+   * Writes twice as many records as the first write did. Half of the values are new, so that their
+   * copies cannot be mistaken for duplicates of earlier records.
    */
   private static void write(
       KafkaTestSetupClient testClient, Map<String, ZkAndBrokerProcesses> clusters) {

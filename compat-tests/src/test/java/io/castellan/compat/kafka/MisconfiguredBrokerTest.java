@@ -45,7 +45,8 @@ class MisconfiguredBrokerTest {
                   PortAllocator.free(),
                   connect,
                   "broker.id=0",
-                  // limits the wait for the broker id to become free
+                  // a short session timeout limits how long the new broker waits for the duplicate
+                  // broker id to become free
                   "zookeeper.session.timeout.ms=4000"));
 
       cluster.broker(1).stop();

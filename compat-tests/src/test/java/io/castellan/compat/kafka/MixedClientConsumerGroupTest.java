@@ -84,8 +84,9 @@ class MixedClientConsumerGroupTest {
       group.awaitAssigned(1);
       group.join(ApacheRelease.KAFKA_2_7_2, "second", 1, cooperative);
       group.awaitAssigned(2);
-      // The first member started 12 partitions and 6 of them moved to the second member. A member
-      // does not restart the partitions that it keeps.
+      // Expect 18 partition starts: the first member started reading all 12 partitions, and the
+      // second member started the 6 that moved to it. The first member must not restart the 6 that
+      // it keeps.
       assertEquals(12 + 6, group.journals.startCount());
     }
   }

@@ -46,8 +46,9 @@ class MixedClusterBrokerFailoverTest {
           "offsets.topic.replication.factor=3");
 
   /**
-   * The replicas of each partition. Brokers 0 and 1 run the controller's implementation, and 2 and
-   * 3 the other one. Brokers 1 and 2 each lead one follower of either implementation.
+   * The replica assignment of each partition. Brokers 0 and 1 run the same implementation
+   * (Castellan or Apache Kafka) as the controller, and brokers 2 and 3 run the other. Brokers 1 and
+   * 2 each lead one follower of either implementation.
    */
   private static final List<List<Integer>> INITIAL_ASSIGNMENT =
       List.of(List.of(1, 0), List.of(1, 2), List.of(2, 1), List.of(2, 3));
@@ -87,7 +88,7 @@ class MixedClusterBrokerFailoverTest {
 
   @ParameterizedTest
   @MethodSource("layouts")
-  void losesNoRecordsWithEitherImplementationInAnyRole(
+  void losesNoRecordsWithCastellanOrApacheAsControllerLeaderOrFollower(
       ClusterLayout layout, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
@@ -112,7 +113,8 @@ class MixedClusterBrokerFailoverTest {
             producers.awaitMore(RECORDS_PER_STEP);
             brokers.put(leader, layout.start(cluster, leader));
             cluster.awaitInSync("t", 2, INITIAL_ASSIGNMENT.size());
-            // The preferred leader election covers this topic too and fails unless it is in sync.
+            // Also wait for the second topic's ISR, because the preferred leader election covers
+            // all topics and fails if a preferred replica is out of sync.
             cluster.awaitInSync("gone", 2, INITIAL_ASSIGNMENT.size());
             cluster.run(
                 0,

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Sends ListOffsets, OffsetForLeaderEpoch, DescribeLogDirs and DeleteRecords requests in every
  * version, and records the responses.
  */
-@SuppressWarnings("NullAway") // the broker is expected to respond
+// a response is null only if the broker closes the connection, which these scenarios do not expect
+@SuppressWarnings("NullAway")
 final class PartitionLogApiScenarios {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long TIMESTAMP = 1_700_000_000_000L;
@@ -126,7 +127,8 @@ final class PartitionLogApiScenarios {
         "a producer id",
         TIMEOUT,
         () -> {
-          connection.sendAndReceive( // creates the transaction state topic
+          // FindCoordinator makes the broker create the transaction state topic
+          connection.sendAndReceive(
               ApiKey.FIND_COORDINATOR,
               4,
               new FindCoordinator.Request("", (byte) 1, List.of("open")),
@@ -177,7 +179,7 @@ final class PartitionLogApiScenarios {
     return table.toString();
   }
 
-  // ---- ListOffsets ----
+  // The following methods send ListOffsets requests.
 
   void listOffsets(int version) throws IOException {
     for (int partition :
@@ -195,7 +197,8 @@ final class PartitionLogApiScenarios {
     recordListOffsets("an unknown topic", version, list(version, CONSUMER, 0, "unknown", end));
     recordListOffsets("the debugging replica id", version, list(version, -2, 0, LOG, end));
     if (version > 0) {
-      // In v0, Apache Kafka responds once per duplicate partition and Castellan does not.
+      // A partition listed twice is not tested in ListOffsets v0, where Apache Kafka responds once
+      // for each occurrence and Castellan does not.
       recordListOffsets(
           "the same partition twice", version, list(version, CONSUMER, 0, LOG, end, end));
     } else {
@@ -260,7 +263,7 @@ final class PartitionLogApiScenarios {
     table.add("ListOffsets, " + scenario, version, String.valueOf(response));
   }
 
-  // ---- OffsetForLeaderEpoch ----
+  // The following methods send OffsetForLeaderEpoch requests.
 
   void offsetsForLeaderEpochs(int version) throws IOException {
     for (int replica : new int[] {CONSUMER, -2}) {
@@ -306,7 +309,7 @@ final class PartitionLogApiScenarios {
             OffsetForLeaderEpoch.Response.class));
   }
 
-  // ---- DescribeLogDirs ----
+  // The following methods send DescribeLogDirs requests.
 
   void logDirs(int version) throws IOException {
     table.add("DescribeLogDirs, all", version, describe(version, null));
@@ -352,7 +355,7 @@ final class PartitionLogApiScenarios {
     return response.errorCode() + " " + descriptions;
   }
 
-  // ---- DeleteRecords ----
+  // The following methods send DeleteRecords requests.
 
   void deleteRecords(int version) throws IOException {
     recordDeleteRecords("beyond the end", version, DELETED, version, 10);

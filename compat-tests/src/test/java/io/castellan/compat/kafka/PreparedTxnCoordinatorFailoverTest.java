@@ -47,7 +47,7 @@ class PreparedTxnCoordinatorFailoverTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void otherImplementationCompletesPreparedTransactions(
+  void preparedTransactionsCompleteAfterSwitchBetweenCastellanAndApache(
       ApacheRelease release, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =

@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  * result is a table that lists, for each scenario, the complete response and the versions that
  * returned it.
  */
-@SuppressWarnings("NullAway") // the broker is expected to respond
+// a response is null only if the broker closes the connection, which is not expected where a
+// response is read
+@SuppressWarnings("NullAway")
 final class ProduceFetchScenarios {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final String PLAIN = "plain";

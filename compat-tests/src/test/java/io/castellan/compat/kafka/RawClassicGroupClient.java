@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param metadataBytes the size of the member's protocol metadata, which distinguishes members in
  *     responses
  */
-@SuppressWarnings("NullAway") // the broker is expected to respond
+// a response is null only if the broker closes the connection, which this client does not expect
+@SuppressWarnings("NullAway")
 record RawClassicGroupClient(
     RawKafkaConnection connection,
     ToIntFunction<ApiKey> versions,
@@ -79,7 +80,7 @@ record RawClassicGroupClient(
     return versions.applyAsInt(api);
   }
 
-  // ---- membership ----
+  // The following methods send group membership requests.
 
   JoinGroup.Response join() throws IOException {
     return join(TIMEOUT_MS, TYPE, PROTOCOL);
@@ -200,7 +201,7 @@ record RawClassicGroupClient(
         LeaveGroup.Response.class);
   }
 
-  // ---- offsets ----
+  // The following methods commit and fetch offsets.
 
   private Uuid idOf(String topic) {
     return topics.getOrDefault(topic, UNKNOWN_TOPIC_ID);
@@ -262,7 +263,7 @@ record RawClassicGroupClient(
         ApiKey.OFFSET_FETCH, version, request, OffsetFetch.Response.class);
   }
 
-  // ---- administration ----
+  // The following methods describe and delete the group.
 
   DescribeGroups.Response describe() throws IOException {
     int version = version(ApiKey.DESCRIBE_GROUPS);

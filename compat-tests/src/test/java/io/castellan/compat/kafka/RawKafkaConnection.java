@@ -53,7 +53,8 @@ public final class RawKafkaConnection implements AutoCloseable {
 
   /** Encodes a request as a complete frame. */
   public static <Q extends Record> byte[] encode(ApiKey api, int version, Q request) {
-    @SuppressWarnings("unchecked") // request records are not generic
+    // the cast is safe, because request classes have no type parameters
+    @SuppressWarnings("unchecked")
     Class<Q> type = (Class<Q>) request.getClass();
     OutboundFrame frame =
         OutboundFrame.request(

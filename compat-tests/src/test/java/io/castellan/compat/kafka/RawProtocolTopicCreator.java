@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /** Creates topics with raw protocol requests. */
-@SuppressWarnings("NullAway") // the broker is expected to respond
+// a response is null only if the broker closes the connection, which is not expected during topic
+// creation
+@SuppressWarnings("NullAway")
 final class RawProtocolTopicCreator {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

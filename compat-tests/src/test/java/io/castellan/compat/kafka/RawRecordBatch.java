@@ -36,7 +36,7 @@ record RawRecordBatch(
     } else {
       putString(frame, transactionalId);
     }
-    frame.putShort((short) -1).putInt(5000); // acks, timeout
+    frame.putShort((short) -1).putInt(5000); // acks=-1 and a request timeout of 5000 ms
     frame.putInt(1);
     putString(frame, topic);
     frame.putInt(1).putInt(0);

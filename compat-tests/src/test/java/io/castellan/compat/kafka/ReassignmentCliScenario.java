@@ -16,7 +16,7 @@ import java.util.List;
  * throttles, lists and cancels reassignments, and elects leaders.
  */
 final class ReassignmentCliScenario {
-  /** At this rate, moving a replica takes more than half an hour. */
+  /** A replication throttle rate so low that moving a replica takes more than half an hour. */
   private static final int SLOW_BYTES_PER_SECOND = 1000;
 
   private final KafkaCliTranscriptRecorder recorder;
@@ -87,7 +87,7 @@ final class ReassignmentCliScenario {
     String generate =
         "--generate --topics-to-move-json-file "
             + file("topics", "{\"version\":1,\"topics\":[{\"topic\":\"" + topic + "\"}]}");
-    // The proposed brokers are random, so they are not compared.
+    // The replica assignment that --generate proposes is random, so it is not compared.
     recorder.run(
         REASSIGN_PARTITIONS, generate + " --broker-list 0,1,2", "(?m)^[A-Z].*|^\\{.*\"replicas\":");
     reassign(generate + " --broker-list 2");

@@ -59,7 +59,7 @@ class ReplicaInApacheClusterTest {
 
   @ParameterizedTest
   @MethodSource("apacheBrokers")
-  void followsAndLeadsWithoutLosingAcknowledgedRecords(
+  void castellanBrokerLosesNoAcknowledgedRecordsAsFollowerOrLeader(
       ApacheBrokers apacheBrokers, @TempDir Path directory) {
     ApacheRelease apacheRelease = apacheBrokers.release;
     List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);

@@ -70,7 +70,9 @@ class SchemaRegistryPatternTest {
       server.kill();
       server = startServer();
       awaitEntries(1);
-      startWriter("a", 2); // takes over as writer, because the lowest name wins
+      // the restarted client "a" becomes the writer again, because the group elects the member with
+      // the lowest name
+      startWriter("a", 2);
       awaitEntries(2);
       String groups =
           testClient.run(ApacheCliTool.GROUPS, bootstrap, "--list").replaceAll("\\s+", " ");

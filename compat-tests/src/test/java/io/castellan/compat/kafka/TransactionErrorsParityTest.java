@@ -247,7 +247,8 @@ class TransactionErrorsParityTest {
 
     private String offsets(long producer, String topic, int generation, String member)
         throws IOException {
-      // Version 3 is the first with a member id. It is flexible, so lengths are encoded plus one.
+      // TxnOffsetCommit v3 is the first version with a member id. It is a flexible version, so each
+      // length is encoded as the length plus one.
       short error;
       do {
         ByteBuffer response =

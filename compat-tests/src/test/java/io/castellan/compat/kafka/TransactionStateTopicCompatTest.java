@@ -45,7 +45,7 @@ class TransactionStateTopicCompatTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void eachBrokerCompletesTransactionsLeftOpenByTheOther(
+  void castellanAndApacheCompleteTransactionsLeftOpenByEachOther(
       ApacheRelease release, @TempDir Path directory) {
     List<String> committed = new ArrayList<>();
     String apacheToolOutput = "";

@@ -65,7 +65,10 @@ class TransactionToolsParityTest {
     WORKSPACE.close();
   }
 
-  /** The 3.9.2 tool is compared in {@link TransactionStateTopicCompatTest}. */
+  /**
+   * Covers kafka-transactions.sh from Kafka 3.4.1 and 4.4.0. The 3.9.2 tool is covered by {@link
+   * TransactionStateTopicCompatTest}.
+   */
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_3_4_1", "KAFKA_4_4_0"})
   void transactionsToolOutputMatchesApacheKafka(ApacheRelease release) {
@@ -93,7 +96,7 @@ class TransactionToolsParityTest {
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
-  void oldFeaturesToolOutputMatchesApacheKafka(ApacheRelease release) {
+  void featuresToolOfOldReleasesMatchesApacheKafka(ApacheRelease release) {
     String describe = release.isAtLeast(3, 3) ? "describe" : "--describe";
     KafkaCliTranscriptRecorder.compare(
         release,
@@ -105,7 +108,7 @@ class TransactionToolsParityTest {
    * Features with a minimum version of 0 are reported only from ApiVersions v4 on (KAFKA-17011).
    */
   @Test
-  void kafka39FeaturesToolListsFeaturesThatOnlyCastellanSupports() {
+  void featuresToolOfKafka39ListsCastellansAdditionalFeatures() {
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_3_9_2)) {
       assertEquals(
           List.of(

@@ -151,8 +151,8 @@ class TransactionV2ParityTest {
     }
 
     /**
-     * Sends InitProducerId. The new epoch is not compared, because Castellan bumps it once more
-     * than Apache Kafka.
+     * Sends InitProducerId and records its error code. The returned producer epoch is not compared,
+     * because Castellan bumps the epoch once more than Apache Kafka does.
      */
     private void init(String label) throws IOException {
       InitProducerId.Response response;

@@ -46,7 +46,8 @@ final class VerifyingConsumer implements AutoCloseable {
             "bootstrap.servers", bootstrap,
             "isolation.level", "read_committed",
             "enable.auto.commit", "false",
-            // An out-of-range offset means that consumed records were truncated.
+            // Fail instead of resetting the offset, because an out-of-range offset means that
+            // records already consumed were truncated.
             "auto.offset.reset", "none");
     try (KafkaConsumer<Long, Long> consumer =
         new KafkaConsumer<>(config, new LongDeserializer(), new LongDeserializer())) {

@@ -85,7 +85,9 @@ final class VerifyingProducers implements AutoCloseable {
               }
             });
         if (number % 20 == 0) {
-          producer.flush(); // small batches let a fault hit at many points
+          // flush often to keep batches small, so that an injected fault can fall between many
+          // different requests
+          producer.flush();
         }
       }
     } catch (RuntimeException e) {

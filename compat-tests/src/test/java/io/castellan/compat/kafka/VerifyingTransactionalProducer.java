@@ -53,7 +53,8 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
         Map.of(
             "bootstrap.servers", bootstrap,
             "transactional.id", "counts-in-" + topic,
-            "transaction.timeout.ms", "10000", // some injected faults outlast this timeout
+            // the transaction timeout is deliberately shorter than some injected faults
+            "transaction.timeout.ms", "10000",
             "request.timeout.ms", "5000",
             "max.block.ms", "10000");
     while (!isDone()) {
@@ -86,7 +87,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
       producer.send(new ProducerRecord<>(topic, partition, null, value));
     }
     if (value % 3 == 2) {
-      producer.flush(); // so that the aborted records reach the log
+      producer.flush(); // flush before aborting, so that the aborted records reach the log
       producer.abortTransaction();
       return;
     }
@@ -114,7 +115,9 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
     stopping = true;
     Await.until("the final commit", Duration.ofSeconds(90), () -> !writer.isAlive());
     List<Map<Long, Long>> contents = new ArrayList<>();
-    Await.until( // markers are written after the commit response
+    // poll for the last commit, because the coordinator writes transaction markers only after it
+    // has responded to the commit
+    Await.until(
         "the last commit in every partition",
         Duration.ofSeconds(60),
         () -> {

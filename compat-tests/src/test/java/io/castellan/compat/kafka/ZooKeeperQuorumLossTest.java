@@ -83,7 +83,8 @@ class ZooKeeperQuorumLossTest {
           reader.stopAndVerify(producers.stopAndVerify());
         }
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        brokers.forEach(ServerProcess::stop); // fails if a broker has already exited
+        // stopping also checks that no broker exited during the ZooKeeper outage
+        brokers.forEach(ServerProcess::stop);
         ReplicaLogAssertions.assertReplicasIdentical(
             IntStream.range(0, BROKERS).mapToObj(cluster::directory).toList(), "t", PARTITIONS);
       }

@@ -151,8 +151,8 @@ public record RawZkResponse(int xid, long zxid, int error, String text) {
     int dataLength = frame.getInt();
     int children = frame.getInt();
     long pzxid = frame.getLong();
-    // Do not compare the times of a modified znode, because the change may fall in the same
-    // millisecond as the creation.
+    // For a modified znode, do not report whether mtime equals ctime, because the change may or may
+    // not fall in the same millisecond as the creation.
     String when = czxid == mzxid ? times : "changed";
     return String.format(
         "(c=%d m=%d p=%d %s v=%d cv=%d av=%d owner=%s data=%d children=%d)",

@@ -172,8 +172,8 @@ public final class RawZkSession implements AutoCloseable {
       boolean pinged = false;
       while (true) {
         if (replies == expected && !pinged) {
-          // Do not ping earlier: a server that closes with unread input resets the connection,
-          // which can discard its last response.
+          // Send the final ping only after all responses have arrived. A server that closes a
+          // connection with unread input resets it, which can discard its last response.
           send(
               new RawJuteBuilder()
                   .writeBuffer(new RawJuteBuilder().writeInt(PING_XID).writeInt(PING_TYPE).bytes())

@@ -92,7 +92,9 @@ class ContainerAndTtlNodesCompatTest {
           watcher.exchange(RawZkRequestFactory.sync("/")).responses().stream()
               .map(RawZkResponse::text)
               .filter(text -> text.startsWith("event type=2"))
-              .sorted() // Apache ZooKeeper deletes in hash set order
+              // sort the deletion events, because Apache ZooKeeper deletes the nodes in an
+              // unspecified order
+              .sorted()
               .toList());
       results.add(
           session.exchange(RawZkRequestFactory.read(8, "/", false)).responses().get(0).text());

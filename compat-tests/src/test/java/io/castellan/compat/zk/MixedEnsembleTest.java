@@ -52,7 +52,8 @@ class MixedEnsembleTest {
   private static final int MAX_ROUNDS = 6;
 
   /**
-   * More writes than the committed log holds, so that the leader syncs from its transaction log.
+   * A number of writes that exceeds the leader's in-memory committed log, so that the leader must
+   * sync a learner from its transaction log on disk.
    */
   private static final int BEYOND_COMMITTED_LOG = 800;
 
@@ -159,8 +160,9 @@ class MixedEnsembleTest {
   }
 
   /**
-   * Has an isolated leader log a write and die, so that it gets a TRUNC when it rejoins. Repeats
-   * until each implementation has truncated the other.
+   * Isolates the leader, makes it log a write that is never committed, and kills it, so that it
+   * gets a TRUNC when it rejoins. Repeats until Castellan and Apache ZooKeeper have each sent a
+   * TRUNC to the other.
    */
   private static void assertTruncWorksInBothDirections(
       ZkEnsembleProcesses ensemble, ApacheRelease release) throws IOException {
@@ -229,7 +231,8 @@ class MixedEnsembleTest {
     Map<Integer, String> dumps = new TreeMap<>();
     for (int id = 1; id <= 4; id++) {
       int port = ensemble.port(id);
-      ensemble.tree(id); // syncs the server with the leader
+      // this read first syncs the server with the leader, so that the dump below is up to date
+      ensemble.tree(id);
       CliToolResult run =
           CLIENT.run(
               PrintZnodeSubtree.class.getName(),
@@ -243,8 +246,9 @@ class MixedEnsembleTest {
   }
 
   /**
-   * Removes the config znode, which each server creates at its own time. For 3.4, which lacks it,
-   * also removes its parent.
+   * Removes {@code /zookeeper/config} from a tree dump, because each server creates it at a
+   * different time. ZooKeeper 3.4 has no such znode, so with 3.4 its parent {@code /zookeeper} is
+   * removed too.
    */
   private static String withoutConfigZnode(String dump, ApacheRelease release) {
     return dump.lines()

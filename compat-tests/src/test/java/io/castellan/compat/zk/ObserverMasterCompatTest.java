@@ -35,12 +35,13 @@ class ObserverMasterCompatTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void observerSyncsThroughObserverMasterOfOtherImplementation(
+  void observerSyncsThroughObserverMasterBetweenCastellanAndApache(
       boolean castellanObserves, @TempDir Path directory) throws IOException {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 1)) {
       ensemble.startCastellan(2, 3);
       ensemble.awaitLeader(3);
-      // All servers share one address, so only one can bind the observer master port.
+      // Set observerMasterPort only for the servers started from here on. All servers share one IP
+      // address, so only one follower can bind that port.
       ensemble.configure(List.of("observerMasterPort=" + PortAllocator.free()));
       ensemble.start(MASTER, castellanObserves ? ApacheRelease.ZOOKEEPER_3_9_6 : null);
       ensemble.awaitLeader(3);
@@ -58,7 +59,9 @@ class ObserverMasterCompatTest {
         ensemble.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
         load.awaitProgress(PROGRESS);
         load.stop();
-        load.check(); // sessions may have expired while their only server was down
+        // session expirations are not checked, because the clients' only server, the observer, was
+        // down for a while
+        load.check();
       }
       Await.until(
           "a digest at a zxid common to all servers",

@@ -43,8 +43,8 @@ class QuorumMBeansCompatTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.ZOOKEEPER_3_9_6;
 
   /**
-   * Attributes and operations that only Apache ZooKeeper has (see {@link ZkJmxCompatTest}),
-   * including the digest switch.
+   * Matches the MBean attributes and operations that only Apache ZooKeeper has (see {@link
+   * ZkJmxCompatTest}), including {@code disableDigest()}.
    */
   private static final Pattern APACHE_ONLY =
       Pattern.compile(
@@ -52,7 +52,10 @@ class QuorumMBeansCompatTest {
               + "|RequestThrottleStallTime|resetNonMTLSConnCount\\(\\)|disableDigest\\(\\)"
               + "|Tick)");
 
-  /** The collected output, keyed by server mode. */
+  /**
+   * The MBeans, {@code srvr} output and AdminServer responses of an ensemble, keyed by server mode
+   * (leader or follower).
+   */
   private record MonitoringOutput(
       Map<String, Set<String>> beans,
       Map<String, Set<String>> summaries,

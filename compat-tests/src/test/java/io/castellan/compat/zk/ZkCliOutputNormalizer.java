@@ -25,7 +25,10 @@ final class ZkCliOutputNormalizer {
   private static final Pattern CONNECT = Pattern.compile("127\\.0\\.0\\.1:\\d+");
   private static final Pattern CHILDREN = Pattern.compile("(?m)^\\[([^\\]]*)\\]$");
 
-  /** The Closed event, which races with the exit of the client's JVM. */
+  /**
+   * Matches zkCli's final Closed watch event, which is printed only if it arrives before the
+   * client's JVM exits.
+   */
   private static final Pattern CLOSED_EVENT =
       Pattern.compile("\\s*WATCHER::\\s+WatchedEvent state:Closed type:None path:null\\s*\\z");
 
@@ -51,7 +54,10 @@ final class ZkCliOutputNormalizer {
         .replaceAll(m -> Matcher.quoteReplacement("[" + sorted(m.group(1)) + "]"));
   }
 
-  /** Replaces each matched value with its rank. Zero means none and is kept. */
+  /**
+   * Replaces each matched zxid or session ID with its rank among the matched values. A value of
+   * zero means "none" and is left unchanged.
+   */
   private static String ranked(String text, Pattern pattern, String name) {
     TreeSet<Long> values =
         pattern

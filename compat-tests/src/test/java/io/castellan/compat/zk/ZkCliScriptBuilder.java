@@ -25,7 +25,8 @@ final class ZkCliScriptBuilder {
     script.addAll(release.isAtLeast(3, 7) ? HARD_QUOTAS : List.of());
     script.addAll(ACL_COMMANDS);
     script.addAll(WITHOUT_ARGUMENTS);
-    // The first deleteall fails at the node that only bob may access.
+    // The first deleteall fails, because the ACL of /app/secret gives access only to another user.
+    // It is repeated after that znode has been deleted.
     String deleteAll = release.isAtLeast(3, 5) ? "deleteall /app" : "rmr /app";
     script.addAll(List.of(deleteAll, "delete /app/secret", deleteAll, "ls /", "stat /"));
     script.addAll(SHELL);

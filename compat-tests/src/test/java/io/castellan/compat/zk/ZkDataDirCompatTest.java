@@ -41,8 +41,8 @@ class ZkDataDirCompatTest {
   private final StringBuilder output = new StringBuilder();
 
   /**
-   * Closes the client JVM so that the next test starts a new one, because each run in it leaks some
-   * state.
+   * Closes the JVM that runs the ZooKeeper client programs, so that the next test starts a fresh
+   * one. Each program run leaks some state in that JVM.
    */
   @AfterEach
   void closeClient() {
@@ -50,15 +50,17 @@ class ZkDataDirCompatTest {
   }
 
   /**
-   * An Apache release with the zoo.cfg lines, used for both servers, that select the snapshot's
-   * compression and trailers.
+   * An Apache ZooKeeper release and the zoo.cfg lines that select the snapshot format (compression
+   * and trailing fields). Apache ZooKeeper and Castellan both use these lines.
    */
   record SnapshotVariant(ApacheRelease release, List<String> lines) {
     private static SnapshotVariant of(ApacheRelease release, String... lines) {
       List<String> all = new ArrayList<>(List.of("snapCount=500"));
       all.addAll(List.of(lines));
       if (!release.isAtLeast(3, 5)) {
-        all.add("snapshot.trust.empty=true"); // 3.4 writes no snapshot at startup
+        // ZooKeeper 3.4 writes no snapshot at startup, so its data directory may hold only a
+        // transaction log
+        all.add("snapshot.trust.empty=true");
       }
       return new SnapshotVariant(release, all);
     }

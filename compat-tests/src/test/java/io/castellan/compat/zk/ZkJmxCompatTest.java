@@ -53,8 +53,8 @@ class ZkJmxCompatTest {
           "MaxLatency",
           "MinLatency",
           "LastLatency",
-          // The next three differ because Apache ZooKeeper counts the readiness probe's connection
-          // at a different time.
+          // The packet and connection counts differ, because Apache ZooKeeper counts the test's
+          // readiness probe connection at a different time than Castellan.
           "PacketsReceived",
           "PacketsSent",
           "NumAliveConnections",
@@ -62,7 +62,9 @@ class ZkJmxCompatTest {
           "ResponseCachingEnabled");
 
   @Test
-  @SuppressWarnings("try") // the sessions stay open so that the MBeans report them
+  // the sessions in the try-with-resources are never referenced; they stay open so that the MBeans
+  // report them
+  @SuppressWarnings("try")
   void mbeansMatchApache() throws IOException, JMException {
     try (ApacheAndCastellanZkServers servers = new ApacheAndCastellanZkServers("jmx")) {
       ApacheAndCastellanZkServers.ResultPair<RawZkSession> sessions =

@@ -69,8 +69,9 @@ class ZkLinearizabilityTest {
         ensemble.healAll();
       }
       case LEADER_PAUSED -> {
-        // Progress resumes only after syncLimit. The old leader then wakes up still believing that
-        // it leads, with requests that it has read but not answered.
+        // Writes resume only after syncLimit, when the followers elect a new leader. The paused
+        // leader then resumes, still believing that it leads, with requests that it has read but
+        // not answered.
         ensemble.pause(leader);
         load.awaitProgress(PROGRESS);
         ensemble.resume(leader);

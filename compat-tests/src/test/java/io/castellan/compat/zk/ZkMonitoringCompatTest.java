@@ -38,7 +38,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  * reason in {@link UnreportedZkMetrics}. The full table is printed.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@SuppressWarnings("try") // the resources only need to stay open
+// the try-with-resources variables are never referenced; they only need to stay open during the
+// test
+@SuppressWarnings("try")
 class ZkMonitoringCompatTest {
   /**
    * The four-letter words that change nothing but counters, in an order that gives the same output
@@ -114,7 +116,8 @@ class ZkMonitoringCompatTest {
             MNTR.matcher(apacheMetrics).results().map(key -> key.group(1)).toList(),
             MNTR.matcher(castellanMetrics).results().map(key -> key.group(1)).toList());
       }
-      // 3.4 has no /zookeeper/config
+      // ZooKeeper 3.4 has no /zookeeper/config znode, so its data tree metrics differ from
+      // Castellan's
       boolean sameTree = release != ApacheRelease.ZOOKEEPER_3_4_14;
       assertEquals(values(apacheMetrics, sameTree), values(castellanMetrics, sameTree));
       compare(
@@ -175,7 +178,8 @@ class ZkMonitoringCompatTest {
         addDifference("mntr", "+", metric);
       }
     }
-    for (String name : castellan) { // check each part of a summary metric
+    for (String name : castellan) {
+      // also check each key that a summary metric expands to, such as its average and maximum
       if (apacheNames.contains(UnreportedZkMetrics.metricOf(name)) && !apache.contains(name)) {
         addDifference("mntr", "+", name);
       }
@@ -222,7 +226,7 @@ class ZkMonitoringCompatTest {
               .replaceAll("\\d+(\\.\\d+)?(E-?\\d+)?", "N")
               .replaceFirst(",$", ""));
     }
-    // an empty session expiry bucket remains until its deadline
+    // ignore empty session expiry buckets, which stay in the output until their deadline
     lines.remove("    \"N\" : [ ]");
     return lines;
   }
@@ -232,7 +236,9 @@ class ZkMonitoringCompatTest {
       "admin.enableServer=true",
       "admin.serverPort=" + httpPort,
       "admin.serverAddress=127.0.0.1",
-      "castellan.4lw.texts=" + outputVersion // Apache ZooKeeper ignores this key
+      // a Castellan-only property that selects which release's four-letter-word output to imitate;
+      // Apache ZooKeeper ignores it
+      "castellan.4lw.texts=" + outputVersion
     };
   }
 

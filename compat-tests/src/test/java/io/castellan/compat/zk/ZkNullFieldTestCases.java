@@ -150,7 +150,9 @@ final class ZkNullFieldTestCases {
       for (Create create : Create.values()) {
         String path = newPath();
         ops.addAll(List.of(create.of(path, null, acl), RawZkRequestFactory.getAcl(path)));
-        if (acl != null) { // an Apache leader never responds to a forwarded multi with a null ACL
+        if (acl != null) {
+          // a null ACL is not tested inside a multi, because an Apache leader never responds when a
+          // follower forwards such a multi
           String inMulti = newPath();
           ops.addAll(
               List.of(

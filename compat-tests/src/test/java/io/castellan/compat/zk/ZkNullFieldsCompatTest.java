@@ -80,7 +80,7 @@ class ZkNullFieldsCompatTest {
   }
 
   @Test
-  void otherRequestsWithNullFieldsMatchApache() {
+  void nonWriteRequestsWithNullFieldsMatchApache() {
     ApacheAndCastellanZkServers.ResultPair<List<String>> both =
         servers.onBoth(port -> run(port, ZkNullFieldTestCases.others()));
     assertSameLines(both.apache(), both.castellan());
@@ -102,7 +102,7 @@ class ZkNullFieldsCompatTest {
   }
 
   @Test
-  void watchOnNullPathIsListedAsNull() {
+  void wchpListsWatchOnNullPathAsNull() {
     servers.assertSameResults(
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {

@@ -28,10 +28,11 @@ class ZkRequestEdgeCasesTest {
   private static final int UNIMPLEMENTED = -6;
 
   /**
-   * Opcodes that are not compared: createSession, deleteContainer, auth and sasl. Apache ZooKeeper
-   * lets a client send createSession within a session. It runs deleteContainer for any client, or
-   * closes the connection without the error that Castellan sends, as it also does for a malformed
-   * auth. The sasl response depends on the server's config.
+   * The opcodes for which Castellan is not compared with Apache ZooKeeper. For createSession,
+   * Apache ZooKeeper accepts the request within an existing session. For deleteContainer, it runs
+   * the request for any client, or closes the connection without the error that Castellan sends.
+   * For a malformed auth, it also closes the connection without that error. For sasl, the response
+   * depends on the server's config.
    */
   private static final Set<Integer> EXCLUDED_OPCODES = Set.of(-10, 20, 100, 102);
 
@@ -63,7 +64,8 @@ class ZkRequestEdgeCasesTest {
             try (RawZkSession session = RawZkSession.open(port)) {
               RawZkSession.ExchangeResult result = session.exchange(op);
               List<Integer> errors = result.responses().stream().map(RawZkResponse::error).toList();
-              // Apache ZooKeeper may respond to a ping between the error and the close.
+              // After an UNIMPLEMENTED error, wait for the connection to close, because Apache
+              // ZooKeeper may still respond to a ping before closing it.
               boolean closed =
                   result.closed() || (errors.contains(UNIMPLEMENTED) && session.awaitClose());
               lines.add(op + " " + errors + (closed ? " closed" : ""));

@@ -44,7 +44,7 @@ class ZkRequiredAuthCompatTest {
       """;
 
   @Test
-  void closesClientWithoutEnforcedAuthScheme() throws IOException {
+  void disconnectsClientNotAuthenticatedWithEnforcedScheme() throws IOException {
     String apache =
         assertSameAsApache(
             List.of("enforce.auth.enabled=true", "enforce.auth.schemes=digest"), List.of(""));
@@ -61,7 +61,7 @@ class ZkRequiredAuthCompatTest {
   }
 
   @Test
-  void keepsClientAfterSaslFailureWhenAllowed() throws IOException {
+  void keepsClientConnectedAfterSaslFailureWhenConfigured() throws IOException {
     assertSameAsApache(
         List.of(SASL, "fips-mode=false", "allowSaslFailedClients=true"), List.of("Bob", "Wrong"));
   }
@@ -95,8 +95,9 @@ class ZkRequiredAuthCompatTest {
       }
       CliToolResult run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), () -> run.out() + run.err());
-      // A request sent before the client notices the close fails with CONNECTIONLOSS, and a later
-      // one is rejected on the next connection. Treat both alike.
+      // After the server closes the session, a request fails with CONNECTIONLOSS or
+      // SESSIONCLOSEDREQUIRESASLAUTH, depending on whether the client has noticed the close. Treat
+      // both errors alike.
       all.append(run.out().replace("CONNECTIONLOSS", "SESSIONCLOSEDREQUIRESASLAUTH"));
     }
     return all.toString();

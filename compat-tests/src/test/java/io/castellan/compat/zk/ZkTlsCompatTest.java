@@ -146,7 +146,10 @@ class ZkTlsCompatTest {
     }
   }
 
-  /** Masks the values that depend on earlier requests. */
+  /**
+   * Masks the values in four-letter-word output that depend on earlier requests, such as counters
+   * and latencies.
+   */
   private static String withoutCounters(String response) {
     return response.replaceAll(
         "(?m)^(Zookeeper version|Latency|Received|Sent|Connections|Zxid|Node).*$", "$1");
@@ -170,7 +173,8 @@ class ZkTlsCompatTest {
                     "quit"),
                 "-server",
                 "127.0.0.1:" + port));
-    // Drop the events, because the final Closed event is printed only sometimes.
+    // Drop the watch events from the zkCli output, because the final Closed event is printed only
+    // sometimes.
     return output.substring(0, output.indexOf("--- events ---"));
   }
 }

@@ -45,7 +45,7 @@ class ZkValidationOrderTest {
     "all features enabled, extendedTypesEnabled=true enforceQuota=true reconfigEnabled=true",
     "3.5.3 TTL emulation, extendedTypesEnabled=true emulate353TTLNodes=true"
   })
-  void reportsSameErrorFirstAsApache(String name, String lines) {
+  void reportsSameErrorAsApacheWhenRequestHasSeveralErrors(String name, String lines) {
     List<String> more = lines.isEmpty() ? List.of() : List.of(lines.split(" "));
     try (ApacheAndCastellanZkServers servers =
         new ApacheAndCastellanZkServers(
@@ -99,8 +99,8 @@ class ZkValidationOrderTest {
   }
 
   /**
-   * Wraps an operation between two that succeed, to also compare the results before and after a
-   * failure.
+   * Builds a multi with the given operation between two that succeed, so that the results before
+   * and after a failed operation are compared too.
    */
   private static RawZkRequest inMulti(RawZkRequest op) {
     return RawZkRequestFactory.multi(
@@ -173,7 +173,8 @@ class ZkValidationOrderTest {
       List<Section> sections,
       ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {
     Map<String, Map<String, int[]>> counts = new LinkedHashMap<>();
-    for (int i = 0; i < sections.size() - 1; i++) { // skip the malformed requests
+    for (int i = 0; i < sections.size() - 1; i++) {
+      // skip the last section, which holds the malformed requests
       for (int j = 0; j < sections.get(i).ops.size(); j++) {
         RawZkRequest op = sections.get(i).ops.get(j);
         Map<String, int[]> row = counts.computeIfAbsent(name(op), key -> new TreeMap<>());

@@ -20,7 +20,10 @@ final class PendingZkOp<T> {
   private final Executor executor;
   int xid;
 
-  /** The watch that the operation sets if it succeeds or, for exists, if the node is missing. */
+  /**
+   * The watch that a read registers when it succeeds. An exists request also registers its watch
+   * when the node is missing.
+   */
   record Watch(ZkClientWatchRegistry.Kind kind, String path) {}
 
   PendingZkOp(

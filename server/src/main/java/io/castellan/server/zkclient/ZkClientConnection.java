@@ -191,8 +191,9 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
     lastWrittenNanos = System.nanoTime();
     ChannelHandlerContext active = activeContext();
     if (active.channel() instanceof LocalChannel) {
-      // A local channel delivers to its peer within the flush, and ignores a flush that the peer's
-      // reaction causes. So neither end may flush while the other's flush is on the stack.
+      // Defer the flush on an in-process Netty LocalChannel. Such a channel delivers data to its
+      // peer synchronously during a flush and ignores any nested flush, so neither end may flush
+      // while the other end's flush is still running.
       active.executor().execute(active::flush);
     } else {
       active.flush();
@@ -216,7 +217,8 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
   protected void channelRead0(ChannelHandlerContext active, ByteBuf frame) {
     lastReceivedNanos = System.nanoTime();
     if (closingSession) {
-      // The server closes the connection after this response. Ping responses may arrive before it.
+      // Wait for the closeSession response, after which the server closes the connection. Ping
+      // responses that arrive before it are ignored.
       ReplyHeader header = ReplyHeader.read(new JuteReader(frame));
       if (header.xid() == closeSessionXid) {
         session.onCloseSessionResponse(this, header);
@@ -266,8 +268,9 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /**
-   * Sends a ping or times out the connection. A late tick means that this process was paused and a
-   * response may be waiting unread, so the timeout check is left to the next tick.
+   * Sends a ping when one is due, or closes the connection on a read timeout. If this timer fires
+   * late, the process was paused and a response may be waiting unread, so the timeout check is left
+   * to the next run.
    */
   private void tick() {
     long now = System.nanoTime();

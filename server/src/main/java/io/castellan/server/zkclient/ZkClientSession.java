@@ -111,7 +111,10 @@ final class ZkClientSession {
     }
   }
 
-  /** Returns the newest session generation that the executor has been notified of. */
+  /**
+   * Returns the generation number of the newest ZooKeeper session that the client's listener has
+   * been notified of. The number changes each time an expired session is replaced.
+   */
   int knownGeneration() {
     return knownGeneration;
   }

@@ -63,7 +63,7 @@ public record ZkClientSettings(
         null);
   }
 
-  /** Returns a copy with another in-flight limit. */
+  /** Returns a copy of this config with a different limit on in-flight requests. */
   public ZkClientSettings withMaxInFlight(int operations) {
     return new ZkClientSettings(
         chroot,
@@ -91,7 +91,10 @@ public record ZkClientSettings(
         login);
   }
 
-  /** Returns a copy that first closes a previous process's session. */
+  /**
+   * Returns a copy of this config that makes the client close a previous process's session before
+   * it opens its own.
+   */
   public ZkClientSettings withAbandoned(@Nullable ZkSessionCredentials session) {
     return new ZkClientSettings(
         chroot,

@@ -83,7 +83,10 @@ final class ZkClientWatchRegistry {
     return requests;
   }
 
-  /** Collects paths until a request is full. */
+  /**
+   * Collects watched paths into setWatches requests, starting a new request whenever the size limit
+   * is reached.
+   */
   private static final class Batch {
     private final long lastZxid;
     private final List<SetWatches.Request> completed;

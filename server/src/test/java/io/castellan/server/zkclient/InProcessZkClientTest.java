@@ -21,15 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the client against a server in the same process, where both ends share one event loop. */
 class InProcessZkClientTest implements ZkSessionEventListener {
   /**
-   * The session timeout is long enough that no ping is sent during the test, since a ping would
-   * also flush a stuck request.
+   * A session timeout so long that no ping is sent during the test. A ping would flush the
+   * connection, and so hide a request that the client failed to flush.
    */
   private static final int SESSION_TIMEOUT_MS = 600_000;
 
   @TempDir Path dir;
 
   @Test
-  void sendsRequestsQueuedBehindSessionSetupOrInFlightLimit() throws Exception {
+  void sendsRequestsThatWaitedForSessionOrForInFlightLimit() throws Exception {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.toString(),
@@ -50,7 +50,8 @@ class InProcessZkClientTest implements ZkSessionEventListener {
                 Runnable::run,
                 this)) {
       for (int round = 0; round < 10; round++) {
-        // Submitted on the event loop, so that all are queued before the first is sent.
+        // Submit the requests from the client's event loop, so that all of them are queued before
+        // the first is sent.
         server
             .localEventLoops()
             .execute(

@@ -59,7 +59,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void createsReadsWritesAndDeletes() throws Exception {
+  void createsReadsUpdatesAndDeletesZnodes() throws Exception {
     assertEquals("/a", create(client, "/a", CreateMode.PERSISTENT).get().path());
     assertEquals(KeeperError.NODE_EXISTS, create(client, "/a", CreateMode.PERSISTENT).error());
     assertEquals(
@@ -127,7 +127,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void watchesFireOnceAndAfterTheResponse() throws Exception {
+  void existsChildAndDataWatchesEachFireOnce() throws Exception {
     call(done -> client.exists("/w", true, done::accept));
     create(client, "/w", CreateMode.PERSISTENT);
     assertEquals("NODE_CREATED /w", recorder.next("NODE_"));
@@ -252,11 +252,11 @@ final class ZkClientTest {
   }
 
   /**
-   * A temporary login failure while the server's users are changed must not disconnect a broker
-   * permanently.
+   * If a SASL login fails temporarily while the ZooKeeper server's user list is being updated, the
+   * broker must not stay disconnected permanently.
    */
   @Test
-  void retriesFailedLoginAfterEarlierSuccess() throws Exception {
+  void retriesFailedSaslLoginIfEarlierLoginSucceeded() throws Exception {
     ScriptedSaslLogin login = new ScriptedSaslLogin();
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withLogin(login);
     try (ZkClient ann =
@@ -271,8 +271,8 @@ final class ZkClientTest {
   }
 
   /**
-   * A SASL login that fails a set number of times. The test server has no SASL, so an exchange
-   * succeeds only if it reports completion immediately.
+   * A fake SASL login that fails a given number of times and then succeeds. The test server has no
+   * SASL, so an exchange succeeds only by reporting completion without contacting the server.
    */
   private static final class ScriptedSaslLogin implements SaslClientLogin {
     final AtomicInteger remainingFailures = new AtomicInteger();

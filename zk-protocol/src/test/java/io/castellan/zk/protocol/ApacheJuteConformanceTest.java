@@ -357,8 +357,8 @@ class ApacheJuteConformanceTest {
     int rejections = 0;
     for (int size = 0; size < whole.length; size++) {
       byte[] truncated = Arrays.copyOf(whole, size);
-      // A truncated record that still parses is an older, shorter form. It is written back in that
-      // form or with a default value.
+      // If a truncated Jute record still parses, it matches an older format with fewer fields. It
+      // is then serialized again in that format, or with a default value for the missing field.
       try {
         byte[] reserialized = reserialize(recordMapping, truncated);
         // A CreateTxn that is truncated inside its last field still parses, and up to three of its
@@ -379,7 +379,8 @@ class ApacheJuteConformanceTest {
           corrupted[at + i] = (byte) (badLength >>> (24 - 8 * i));
         }
         try {
-          // Only invalid UTF-8 can grow the output, by expanding each byte to three.
+          // A corrupted record may grow when it is serialized again, but at most threefold: each
+          // invalid UTF-8 byte becomes a three-byte replacement character.
           int size = reserialize(recordMapping, corrupted).length;
           assertTrue(size <= 3 * whole.length + 16, "seed " + seed + " size " + size);
         } catch (JuteException expected) {

@@ -6,7 +6,7 @@ import io.castellan.zk.protocol.message.Reconfig;
 /** Validates a reconfig request and computes the new ensemble configuration. */
 @FunctionalInterface
 public interface ReconfigValidator {
-  /** The validator of a standalone server, which rejects every request. */
+  /** The reconfig validator of a standalone server. It rejects every reconfig request. */
   ReconfigValidator STANDALONE = (request, zxid) -> new ReconfigPlan(KeeperError.UNIMPLEMENTED, "");
 
   /**
@@ -18,7 +18,7 @@ public interface ReconfigValidator {
   record ReconfigPlan(KeeperError error, String config) {}
 
   /**
-   * Validates a request. The client's permissions have not been checked yet.
+   * Validates a reconfig request. The client's permissions have not been checked yet.
    *
    * @param zxid the transaction's zxid, which becomes the configuration version
    */

@@ -108,8 +108,8 @@ final class UpdateZnodeTxnPreparer {
   }
 
   /**
-   * Prepares a reconfig. It requires WRITE permission on {@code /zookeeper/config}, which is
-   * checked last.
+   * Prepares the transaction of a reconfig request. The client needs WRITE permission on {@code
+   * /zookeeper/config}, which is checked after the request has been validated.
    */
   Txn reconfig(ZkTxnPrepareContext context, Reconfig.Request request, ReconfigValidator validator) {
     KeeperError sessionError = sessions.check(context.request().sessionId());

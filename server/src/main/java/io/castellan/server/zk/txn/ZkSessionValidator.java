@@ -14,8 +14,8 @@ public interface ZkSessionValidator {
   KeeperError check(long sessionId);
 
   /**
-   * Checks a session that is creating an ephemeral znode. It must be global, so that all servers
-   * learn when it closes.
+   * Checks that a session may create an ephemeral znode. The session must be global, so that all
+   * servers learn when it closes.
    */
   default KeeperError checkGlobal(long sessionId) {
     return check(sessionId);

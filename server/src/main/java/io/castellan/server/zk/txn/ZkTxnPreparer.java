@@ -42,8 +42,8 @@ public final class ZkTxnPreparer {
   private static final Logger log = LoggerFactory.getLogger(ZkTxnPreparer.class);
 
   /**
-   * A multi may visit twice the number of znodes in the tree, plus this many, to compute the usage
-   * of new quotas.
+   * A new quota makes the server count the znodes in its subtree. One multi may count at most twice
+   * the number of znodes in the whole tree, plus this allowance.
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
@@ -191,7 +191,8 @@ public final class ZkTxnPreparer {
     }
     for (Multi.Part part : parts) {
       if (JuteNullStringMarker.is(pathOf(part.op()))) {
-        // Apache ZooKeeper also fails a multi with a null path before it checks any operation.
+        // A null path in any operation fails the whole multi before any operation is validated, as
+        // in Apache ZooKeeper.
         return ErrorTxn.of(KeeperError.MARSHALLING_ERROR);
       }
     }
@@ -216,7 +217,8 @@ public final class ZkTxnPreparer {
       }
       if (txn instanceof ErrorTxn error) {
         if (error.err() == KeeperError.MARSHALLING_ERROR.code()) {
-          return error; // a null in an ACL fails the whole request
+          // a null string in an ACL fails the whole multi, not just this operation
+          return error;
         }
         failedIndex = i;
         txns.add(errorPart(txn));
@@ -246,8 +248,9 @@ public final class ZkTxnPreparer {
 
   private Txn closeSession(ZkTxnPrepareContext context) {
     List<String> paths = context.pending().ephemeralsOf(context.request().sessionId());
-    // Delete the ephemerals here. If the transaction does not list their paths, applying it would
-    // consult only the applied tree and miss the ephemerals that are still outstanding.
+    // Delete the session's ephemeral znodes while preparing the transaction. A closeSession
+    // transaction may not list their paths, and a lookup in the committed tree would miss
+    // ephemerals whose creation is not committed yet.
     for (String path : paths) {
       context.editor().delete(path, context.zxid());
     }

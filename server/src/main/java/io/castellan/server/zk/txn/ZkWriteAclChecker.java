@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks ACLs for the request that is being prepared. All operations of a multi share one decision
- * cache and one size limit for the entries that replace {@code auth} in their ACLs. Owned by the
- * leader's ensemble lane.
+ * Checks ACLs for the write request that is being prepared. All operations of a multi share one
+ * cache of permission decisions, and one limit on the bytes produced by expanding {@code auth} ACL
+ * entries into the client's identities. Owned by the leader's ensemble lane.
  */
 final class ZkWriteAclChecker {
   private static final Logger log = LoggerFactory.getLogger(ZkWriteAclChecker.class);
@@ -50,7 +50,10 @@ final class ZkWriteAclChecker {
     return resolved;
   }
 
-  /** Clears the decision cache and the count of expanded ACL bytes for the next request. */
+  /**
+   * Resets the cached permission decisions and the byte count of expanded {@code auth} ACL entries,
+   * before the next request is prepared.
+   */
   void reset() {
     cache.clear();
     expansionBytes = 0;

@@ -18,15 +18,15 @@ import org.slf4j.LoggerFactory;
 final class ZnodeQuotaEnforcer {
   private static final Logger log = LoggerFactory.getLogger(ZnodeQuotaEnforcer.class);
 
-  /** Minimum interval between warnings for the same limit. */
+  /** The minimum interval between log warnings about the same exceeded quota limit. */
   private static final long WARNING_INTERVAL_MS = 60_000;
 
-  /** Maximum number of limits whose last warning time is kept. */
+  /** The maximum number of quota limits for which the time of the last warning is remembered. */
   private static final int MAX_TRACKED_WARNINGS = 1000;
 
   private final boolean enforced;
 
-  /** The time of the last warning for each limit, oldest first. */
+  /** The time of the last warning about each exceeded quota limit, oldest first. */
   private final Map<String, Long> lastWarningMs = new LinkedHashMap<>();
 
   ZnodeQuotaEnforcer(boolean enforced) {

@@ -50,7 +50,7 @@ public final class CommittedProposalCache {
     return Math.max(treeZxid, lastAddedZxid);
   }
 
-  /** Returns whether no transaction after {@code zxid} has been evicted. */
+  /** Returns whether the cache still holds every committed transaction after {@code zxid}. */
   boolean hasAllAfter(long zxid) {
     return lastEvictedZxid <= zxid;
   }

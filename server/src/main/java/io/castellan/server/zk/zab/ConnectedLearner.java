@@ -11,7 +11,10 @@ final class ConnectedLearner {
   long lastZxid;
   long lastHeardMs;
 
-  /** When the learner acknowledged NEWLEADER and could start acknowledging proposals. */
+  /**
+   * The time at which the learner acknowledged NEWLEADER, from which point it can acknowledge
+   * proposals.
+   */
   long syncedMs;
 
   /** How the learner is or was synced; null until the sync starts. */

@@ -31,7 +31,10 @@ public final class ForeignEpochDetector {
     return nowMs - firstSeenMs > limitMs;
   }
 
-  /** Discards the recorded stale-epoch observations once this server has joined a leader. */
+  /**
+   * Resets the detector when this server joins a leader, so that earlier leaders with a lower epoch
+   * no longer count as evidence.
+   */
   public void reset() {
     suspected = false;
   }

@@ -136,11 +136,12 @@ final class LeaderActivation {
       boolean recentlyLooking =
           lookingCheck.wasLookingSince(serverId, nowMs - config.timeouts().initMs());
       if (isVoter && recentlyLooking && learnerInfo.acceptedEpoch() > epoch()) {
-        // This voter accepted a later epoch while it was partitioned with another prospective
-        // leader, so it can never follow in this epoch. Apache ZooKeeper's leader continues without
-        // it permanently; stepping down starts a new epoch that includes it. Any connection can
-        // claim a later epoch, so the voter must also have been seen LOOKING recently. If its
-        // notification was missed, it will start another election.
+        // This voter accepted a later epoch from another prospective leader during a network
+        // partition, so it can never follow this leader's epoch. Apache ZooKeeper's leader would
+        // continue without the voter permanently. This leader steps down instead, so that a new
+        // epoch includes the voter. Because any connection can claim a later epoch, the leader
+        // steps down only if it recently received a LOOKING notification from the voter. If that
+        // notification was lost, the voter sends another in its next election.
         actions.add(
             new ZabAction.LeaveRole(
                 "server "
@@ -216,9 +217,8 @@ final class LeaderActivation {
   private void startSynchronization(long nowMs, List<ZabAction> actions) {
     phase = ZabPhase.SYNCHRONIZATION;
     phaseStartMs = nowMs;
-    // Persist currentEpoch before any learner is synced. Otherwise a learner could reach a
-    // currentEpoch that this server lacks after a crash, and this server could still become leader
-    // again.
+    // The leader persists currentEpoch before it syncs any learner. Otherwise a leader that crashes
+    // could restart with a lower currentEpoch than its learners have, and still be elected again.
     actions.add(new ZabAction.WriteCurrentEpoch(epoch()));
     for (ConnectedLearner learner : learners.at(ConnectedLearner.Stage.EPOCH_ACKED)) {
       syncSender.begin(learner, epoch(), actions);

@@ -62,7 +62,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /**
-   * Sets the time used for the config znode.
+   * Sets the wall-clock time used as the timestamp of {@code /zookeeper/config}.
    *
    * @param nowMs milliseconds since the Unix epoch
    */
@@ -154,7 +154,8 @@ final class LeaderReconfigHandler implements ReconfigValidator {
       Set<Long> others = new TreeSet<>(quorumConfig.active().voters());
       others.remove(serverId);
       long mostAdvanced = proposals.mostAdvanced(others);
-      // A sole voter whose address changed designates itself and restarts at the new address.
+      // If the address of the only voter changed, that voter designates itself as the next leader
+      // and restarts its role at the new address.
       leader = mostAdvanced == NO_SERVER ? serverId : mostAdvanced;
       successor = leader;
       resignedMs = nowMs;
@@ -175,8 +176,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /**
-   * Switches to the successor once all learners have disconnected. Closing their connections first
-   * could discard a COMMITANDACTIVATE that is still in flight.
+   * Ends the leader role in favor of the successor that a reconfig designated, once all learners
+   * have disconnected. Closing their connections first could discard a COMMITANDACTIVATE that is
+   * still in flight.
    *
    * @param timeoutMs how long to wait for the remaining learners
    */

@@ -55,14 +55,16 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
       return new LearnerSyncPlan(Kind.DIFF, learnerZxid, List.of());
     }
     if (!log.isEmpty() && log.lastZxid() != lastZxid && !Zxid.isFirst(lastZxid)) {
-      // the committed log ends before the tree does, so it cannot be used
+      // The in-memory committed log lacks the leader's latest transactions, so it cannot be used
+      // for a DIFF.
       return snap(lastZxid);
     }
     long first = log.isEmpty() ? lastZxid : log.firstZxid();
     long last = log.isEmpty() ? lastZxid : log.lastZxid();
     if (learnerZxid > last && !Zxid.isFirst(learnerZxid)) {
-      // No log contains the first zxid of an epoch. Given a TRUNC to that zxid, an Apache ZooKeeper
-      // learner would keep the transaction after it.
+      // A zxid with counter 0 only marks the start of an epoch and is in no transaction log. Send
+      // SNAP instead of a TRUNC to such a zxid, because an Apache ZooKeeper learner would wrongly
+      // keep the transaction that follows it.
       return Zxid.isFirst(last) ? snap(lastZxid) : new LearnerSyncPlan(Kind.TRUNC, last, List.of());
     }
     if (learnerZxid < first || learnerZxid > last) {
@@ -83,7 +85,8 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
       return new LearnerSyncPlan(Kind.DIFF, log.lastZxid(), from.subList(1, from.size()));
     }
     if (Zxid.isFirst(learnerZxid)) {
-      // The learner took part in an epoch without writes, so it has nothing to truncate.
+      // The learner's last zxid marks the start of an epoch in which it logged no writes, so it has
+      // nothing to truncate.
       return new LearnerSyncPlan(Kind.DIFF, log.lastZxid(), from);
     }
     long before = log.lastBefore(learnerZxid);

@@ -170,8 +170,8 @@ public final class LearnerSyncReceiver {
     }
     stage = Stage.EPOCH_ACKED;
     if (epoch == diskState.acceptedEpoch()) {
-      // This epoch was accepted earlier, possibly from another leader, and must not count toward
-      // two quorums.
+      // This server already accepted this epoch, possibly from another leader. Its ACKEPOCH says
+      // so, so that it does not count toward the quorums of two leaders.
       return List.of(ackEpoch(ZabMessage.AckEpoch.ALREADY_ACCEPTED));
     }
     return List.of(new ZabAction.WriteAcceptedEpoch(epoch), ackEpoch(diskState.currentEpoch()));
@@ -334,8 +334,8 @@ public final class LearnerSyncReceiver {
   }
 
   /**
-   * Builds a snapshot from a DIFF that starts at the first transaction, so that the history is
-   * installed atomically.
+   * Builds a snapshot from a DIFF that contains the leader's entire history, so that the learner
+   * can install that history atomically.
    */
   private ZkSnapshotState historyAsSnapshot() {
     ZnodeTree tree = new ZnodeTree(treeOptions);
@@ -363,7 +363,8 @@ public final class LearnerSyncReceiver {
     if (!reconfigHandler.onEstablished(proposed, actions)) {
       return actions;
     }
-    actions.add(ackNewLeader()); // every Apache ZooKeeper release sends this second ACK
+    // every Apache ZooKeeper release acknowledges NEWLEADER a second time after UPTODATE
+    actions.add(ackNewLeader());
     actions.add(new ZabAction.StartServing(epoch, ZabAction.StartServing.KEEP_ZXID));
     if (reconfig != null) {
       actions.addAll(reconfigHandler.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));

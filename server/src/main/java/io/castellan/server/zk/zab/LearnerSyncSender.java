@@ -128,10 +128,10 @@ final class LearnerSyncSender {
       actions.add(new ZabAction.Send(to, new ZabMessage.Commit(txn.zxid())));
     }
     actions.add(new ZabAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
-    // From here on the learner receives all new traffic, which continues from what was just sent.
-    // Observers receive only committed transactions. Outstanding proposals are sent after NEWLEADER
-    // because a 3.6 follower discards uncommitted proposals on NEWLEADER and then fails on their
-    // COMMIT (ZOOKEEPER-4394).
+    // From now on the learner receives every new proposal and commit, with no gap after the history
+    // that was just sent. Observers receive only committed transactions. Outstanding proposals are
+    // sent after NEWLEADER because a ZooKeeper 3.6 follower discards uncommitted proposals on
+    // NEWLEADER and then fails on their COMMIT (ZOOKEEPER-4394).
     if (!learner.observer) {
       for (PreparedZkTxn txn : proposals.all()) {
         actions.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn.txn())));

@@ -14,8 +14,8 @@ import java.util.List;
  */
 public sealed interface ZabAction {
   /**
-   * Appends a locally planned transaction to the log. {@link ZabRole#onFsynced} reports when it is
-   * durable.
+   * Appends a transaction that this server prepared itself to the transaction log. {@link
+   * ZabRole#onFsynced} reports when it is durable.
    */
   record LogPlanned(PreparedZkTxn txn) implements ZabAction {}
 
@@ -25,33 +25,42 @@ public sealed interface ZabAction {
    */
   record Log(LoggedTxn txn) implements ZabAction {}
 
-  /** Applies locally planned transactions, after which their clients may get responses. */
+  /**
+   * Applies committed transactions that this server prepared itself to the data tree. Their clients
+   * may then get responses.
+   */
   record Commit(List<PreparedZkTxn> txns) implements ZabAction {}
 
   /** Applies a transaction from the leader, after which its client may get a response. */
   record Apply(LoggedTxn txn) implements ZabAction {}
 
-  /** Fsyncs the transaction log. Blocks later actions. */
+  /** Fsyncs the transaction log. Later actions wait until the fsync completes. */
   record Fsync() implements ZabAction {}
 
-  /** Persists acceptedEpoch. Blocks later actions. */
+  /** Persists acceptedEpoch. Later actions wait until it is on disk. */
   record WriteAcceptedEpoch(long epoch) implements ZabAction {}
 
-  /** Persists currentEpoch. Blocks later actions. */
+  /** Persists currentEpoch. Later actions wait until it is on disk. */
   record WriteCurrentEpoch(long epoch) implements ZabAction {}
 
   /**
-   * Discards all transactions after {@code zxid} from the log and the tree. Blocks later actions.
+   * Discards all transactions after {@code zxid} from the log and the data tree. Later actions wait
+   * until the truncation completes.
    */
   record TruncateTo(long zxid) implements ZabAction {}
 
-  /** Replaces the log and the tree with the leader's snapshot. Blocks later actions. */
+  /**
+   * Replaces the log and the data tree with the leader's snapshot. Later actions wait until the
+   * snapshot is on disk.
+   */
   record InstallSnapshot(ZkSnapshotState image) implements ZabAction {}
 
-  /** Persists a proposed config. Blocks later actions. */
+  /**
+   * Persists the ensemble config that a reconfig proposes. Later actions wait until it is on disk.
+   */
   record WriteNextConfig(Membership next) implements ZabAction {}
 
-  /** Persists a config as the active one. Blocks later actions. */
+  /** Persists an ensemble config as the active one. Later actions wait until it is on disk. */
   record ActivateConfig(Membership active) implements ZabAction {}
 
   /**
@@ -90,7 +99,10 @@ public sealed interface ZabAction {
    *     #KEEP_ZXID} on a learner
    */
   record StartServing(long epoch, long lastZxid) implements ZabAction {
-    /** Leaves the tree's zxid at its last transaction. */
+    /**
+     * A special zxid value that leaves the data tree's last zxid unchanged when the server starts
+     * serving.
+     */
     public static final long KEEP_ZXID = -1;
   }
 

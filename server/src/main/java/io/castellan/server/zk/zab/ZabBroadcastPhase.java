@@ -68,7 +68,10 @@ final class ZabBroadcastPhase {
     lastZxid = firstZxid;
   }
 
-  /** Resets the pending changes after the tree was replaced. No proposal may be outstanding. */
+  /**
+   * Resets the leader's record of uncommitted znode changes after the data tree was replaced. No
+   * proposal may be outstanding.
+   */
   void onTreeReplaced() {
     pendingChanges = new OutstandingZnodeChanges(tree);
   }
@@ -123,7 +126,9 @@ final class ZabBroadcastPhase {
   /** Handles a voter's ACK of all proposals up to {@code zxid}. */
   void onAck(long serverId, long zxid, long nowMs, List<ZabAction> actions) {
     if (reconfigHandler.hasResigned()) {
-      return; // the next leader commits the remaining proposals
+      // this leader has handed over after a reconfig, so its successor commits the remaining
+      // proposals
+      return;
     }
     List<PreparedZkTxn> committed = proposals.onAck(serverId, zxid);
     while (!committed.isEmpty()) {
@@ -131,7 +136,8 @@ final class ZabBroadcastPhase {
       PreparedZkTxn last = committed.get(committed.size() - 1);
       committed =
           LearnerReconfigHandler.isReconfig(last.txn()) && !reconfigHandler.hasResigned()
-              // the new quorum may already have acknowledged more
+              // a quorum of the new config may already have acknowledged proposals that follow the
+              // reconfig
               ? proposals.takeCommitted()
               : List.of();
     }
@@ -141,8 +147,9 @@ final class ZabBroadcastPhase {
     List<PreparedZkTxn> applied = new ArrayList<>(committed.size());
     for (PreparedZkTxn txn : committed) {
       if (LearnerReconfigHandler.isReconfig(txn.txn()) && !applied.isEmpty()) {
-        // Followers receive these commits now and their clients proceed, so the leader must apply
-        // them without waiting for the new config to be written.
+        // Apply the commits that precede a reconfig first, without waiting for the new config to be
+        // written to disk. Followers receive these commits now, and their clients may send requests
+        // that depend on them.
         actions.add(new ZabAction.Commit(applied));
         applied = new ArrayList<>();
       }
@@ -150,7 +157,8 @@ final class ZabBroadcastPhase {
       sendCommit(txn, nowMs, actions);
       List<Long> waiting = syncsByZxid.remove(txn.zxid());
       if (waiting != null) {
-        // A local client's sync lies between two writes, and its responses must stay in order.
+        // Apply the transactions committed so far before completing the sync requests that waited
+        // for them, so that a client's responses stay in request order.
         actions.add(new ZabAction.Commit(applied));
         applied = new ArrayList<>();
         waiting.forEach(connection -> completeSync(connection, actions));

@@ -163,8 +163,8 @@ public final class ZabFollowerRole implements ZabRole {
     }
     List<ZabAction> actions = new ArrayList<>();
     observerMaster.onCommitted(committed, actions);
-    // apply after informing the observers, because a reconfig may switch this server to another
-    // leader
+    // Send the commit to the observers before applying it, because applying a reconfig may switch
+    // this server to another leader.
     actions.addAll(applied);
     return actions;
   }

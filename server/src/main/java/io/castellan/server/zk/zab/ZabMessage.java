@@ -8,7 +8,7 @@ import java.util.Map;
 /** The Zab messages that a learner and its leader exchange, in order, over one connection. */
 public sealed interface ZabMessage {
 
-  // Learner to leader.
+  // A message that a learner sends to the leader.
 
   /**
    * FOLLOWERINFO or OBSERVERINFO: identifies the learner.
@@ -58,7 +58,7 @@ public sealed interface ZabMessage {
   /** REVALIDATE: checks the session of a client that reconnected to the learner. */
   record Revalidate(long sessionId, int timeoutMs) implements ZabMessage {}
 
-  // Leader to learner.
+  // A message that the leader sends to a learner.
 
   /** LEADERINFO: the new epoch that the leader proposes. */
   record LeaderInfo(long epoch) implements ZabMessage {}

@@ -75,7 +75,10 @@ public sealed interface ZabRole
    */
   List<ZabAction> onRoleEnded();
 
-  /** Continues from the zxid of a replaced tree. No proposal may be outstanding. */
+  /**
+   * Notifies the role that the data tree was replaced, so that new zxids continue from the new
+   * tree's last zxid. No proposal may be outstanding.
+   */
   void onTreeReplaced();
 
   /** Returns whether this server is responsible for expiring sessions. */

@@ -24,7 +24,7 @@ final class ZkSessionOwnerTracker implements ZkSessionValidator {
     this.sessions = sessions;
   }
 
-  /** Sets the connection from which the next requests to be planned have arrived. */
+  /** Records which learner connection forwarded the requests that are about to be prepared. */
   void setRequestConnection(long connection) {
     requestConnection = connection;
   }
@@ -55,7 +55,8 @@ final class ZkSessionOwnerTracker implements ZkSessionValidator {
   public KeeperError check(long sessionId) {
     KeeperError error = sessions.check(sessionId);
     if (error != KeeperError.OK || !sessions.isGlobal(sessionId)) {
-      return error; // a local session cannot move
+      // a local session exists on only one server, so it can never fail with SESSION_MOVED
+      return error;
     }
     Long owner = owners.putIfAbsent(sessionId, requestConnection);
     return owner == null || owner == requestConnection ? KeeperError.OK : KeeperError.SESSION_MOVED;

@@ -45,7 +45,8 @@ public final class ZkStandaloneRole implements ZabRole {
   }
 
   /**
-   * Completes at once, because a standalone server has always applied everything that is committed.
+   * Completes a client's sync request at once, because a standalone server has always applied
+   * everything that is committed.
    */
   @Override
   public List<ZabAction> onSync(long sessionId, int cxid) {

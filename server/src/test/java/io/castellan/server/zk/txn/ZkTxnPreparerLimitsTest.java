@@ -78,7 +78,7 @@ class ZkTxnPreparerLimitsTest {
   }
 
   @Test
-  void unexpectedExceptionFailsOnlyItsRequest() {
+  void unexpectedExceptionFailsOnlyTheRequestThatCausedIt() {
     Multi.Part good = new Multi.Part(OpCode.CREATE, new Create.Request("/good", null, Acl.OPEN, 0));
     Multi.Part bad =
         new Multi.Part(

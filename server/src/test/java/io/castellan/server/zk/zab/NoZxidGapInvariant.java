@@ -14,7 +14,7 @@ final class NoZxidGapInvariant {
 
   private NoZxidGapInvariant() {}
 
-  /** Checks the reason for which a server leaves its role. */
+  /** Fails if a server leaves its Zab role because it detected a zxid gap. */
   static void check(long server, String reason) {
     assertFalse(GAP.matcher(reason).find(), () -> "server " + server + " left its role: " + reason);
   }

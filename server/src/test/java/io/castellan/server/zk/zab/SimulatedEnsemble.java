@@ -22,7 +22,7 @@ final class SimulatedEnsemble {
   private static final long MAX_PAUSE_MS = 1000;
   private static final int CLIENTS = 3;
 
-  /** Longer than both {@code syncLimit} and {@code initLimit}. */
+  /** The longest simulated disk stall. It exceeds both {@code syncLimit} and {@code initLimit}. */
   private static final long MAX_DISK_STALL_MS = 3000;
 
   /** The maximum clock skew. */
@@ -183,7 +183,7 @@ final class SimulatedEnsemble {
     }
     SimulatedZabServer server = anyServer();
     if (server.isServing()) {
-      // The path identifies the write.
+      // Each write creates a unique path, which later identifies that write.
       Create.Request write = new Create.Request("/w" + writes++, null, Acl.OPEN, 0);
       server.submit(server.id(), 0, OpCode.CREATE, write);
     }
@@ -203,8 +203,8 @@ final class SimulatedEnsemble {
   /** Periodically reconfigures to a random set of servers and roles with at least two voters. */
   private void reconfigureNow() {
     if (faultsStopped) {
-      // stop reconfiguring: a server that missed a reconfig must rejoin without the help of another
-      // one
+      // Reconfigs stop when fault injection stops, so that a server that missed a reconfig must
+      // rejoin without a later reconfig to help it.
       return;
     }
     StringBuilder lines = new StringBuilder();
@@ -226,8 +226,8 @@ final class SimulatedEnsemble {
   }
 
   /**
-   * Returns the same servers in up to two groups with random weights, such that a quorum is
-   * possible.
+   * Assigns the given servers to one or two hierarchical quorum groups, with random weights that
+   * still allow a quorum.
    */
   private String grouped(CharSequence lines) {
     Membership plain = Membership.parse(lines.toString());
@@ -257,7 +257,10 @@ final class SimulatedEnsemble {
     return "server.%d=host%d:1:2:%s;3%n".formatted(id, id, role);
   }
 
-  /** Traces and checks the reason for which a server leaves its role. */
+  /**
+   * Adds the reason why a server leaves its Zab role to the simulation trace, and checks that
+   * reason against the invariants.
+   */
   void onLeaving(long server, String reason) {
     simulation.trace("server " + server + " leaves its role: " + reason);
     NoZxidGapInvariant.check(server, reason);

@@ -82,7 +82,7 @@ final class SimulatedQuorumPeerConnections {
     } else if (segment.sequence == open.nextReceived) {
       open.nextReceived++;
       server.onMessage(roleConnection(segment.connection), message);
-    } // otherwise the segment is a duplicate
+    } // a packet with an earlier sequence number is a duplicate and is ignored
   }
 
   private boolean acceptsLearner(@Nullable ZabMessage first) {

@@ -25,7 +25,10 @@ import java.util.function.Consumer;
 final class SimulatedSessionTracker implements LeaderSessionTracker {
   private static final long MAX_SERVER_ID = 99;
 
-  /** The pseudo cxid of a session revalidation. */
+  /**
+   * The placeholder cxid under which a pending session revalidation is tracked, since it has no
+   * client xid.
+   */
   static final int REVALIDATE_CXID = -1;
 
   private final Clock clock;
@@ -66,7 +69,10 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
     waiting.clear();
   }
 
-  /** Starts a new role. A learner collects touched sessions to report to its leader. */
+  /**
+   * Called when the server takes a new Zab role. As a learner, it collects the touched sessions to
+   * report to its leader.
+   */
   void begin(boolean isLearner) {
     tracker.collectTouches(isLearner);
   }
@@ -128,7 +134,7 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
     }
   }
 
-  // Methods called by the leader role.
+  // The following methods are called by the leader role.
 
   @Override
   public KeeperError check(long sessionId) {

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots on a simulated server's disk. The disk holds only keys; the simulated ensemble
- * holds the images.
+ * The snapshots of a simulated server. The simulated disk stores only a numeric key for each
+ * snapshot, and the simulated ensemble keeps the snapshot's contents in memory under that key.
  */
 final class SimulatedSnapshotStore {
   private static final String FILE = "bases";

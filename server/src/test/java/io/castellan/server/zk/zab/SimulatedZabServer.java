@@ -131,7 +131,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return role;
   }
 
-  // Start and crash.
+  // The following methods handle server start and crash.
 
   @Override
   public void onStart() {
@@ -174,7 +174,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return quorumConfig.candidateState(tree.lastZxid(), currentEpoch);
   }
 
-  // Election.
+  // The following methods drive leader election.
 
   private void lookForLeader() {
     roleGeneration++;
@@ -318,7 +318,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     execute(role.onRequest(request, host.nowMs()));
   }
 
-  // Execution of Zab actions.
+  // The following methods execute the actions that a Zab role returns.
 
   private void execute(List<ZabAction> newActions) {
     if (cluster.injectedBug == InjectedZabBug.WRITES_EPOCH_BEFORE_HISTORY) {
@@ -350,7 +350,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     executingActions = false;
   }
 
-  /** Executes an action. Returns false if it was handed to the disk and later actions must wait. */
+  /**
+   * Executes a Zab action. Returns false if the action started a disk operation that later actions
+   * must wait for.
+   */
   private boolean tryExecute(ZabAction action) {
     if (action instanceof ZabAction.LogPlanned planned) {
       append(planned.txn().txn());
@@ -442,8 +445,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   /**
-   * Crashes the server at random just after an epoch write. An injected bug is exposed only
-   * briefly, and would otherwise take too many seeds to find.
+   * When a bug is injected, sometimes crashes the server just after it writes an epoch to disk. The
+   * bug shows only in that short window, and would otherwise take too many seeds to find.
    */
   private void maybeCrashSoon() {
     if (cluster.injectedBug != InjectedZabBug.NONE && simulation.chance(0.2)) {
@@ -471,7 +474,9 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       host.after(0, () -> execute(role.onFsynced(txn.zxid())));
     }
     if (!serving && cluster.injectedBug == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
-      return; // the injected bug: the history is not fsynced until the next client write
+      // simulate the SKIPS_HISTORY_FSYNC bug: the synced history is not fsynced until the next
+      // client write
+      return;
     }
     fsync();
   }
@@ -502,8 +507,9 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   /**
-   * Returns whether a learner at this zxid can be synced from the log. As in the real search, the
-   * first zxid of an epoch counts although it has no log entry.
+   * Returns whether a learner with this last zxid can be synced from the transaction log. As on a
+   * real server, the zxid that marks the start of an epoch (counter 0) is accepted although it has
+   * no log entry.
    */
   private boolean isLogged(long zxid) {
     List<LoggedTxn> log = disk.log();

@@ -36,7 +36,7 @@ final class SimulatedZkClient {
   private long seenZxid;
   private long lastHeardMs;
 
-  /** When the client learned that its session was created. */
+  /** The time at which the client learned that its session was created. */
   private long createdMs;
 
   private int cxid;
@@ -142,7 +142,8 @@ final class SimulatedZkClient {
       onConnected();
       return;
     }
-    // The last heartbeat may not have been forwarded to the leader.
+    // A session may legitimately expire after only half its timeout of silence, because the
+    // client's last heartbeat may never have been forwarded to the leader.
     long silentMs = simulation.nowMs() - lastHeardMs;
     assertTrue(
         lastHeardMs == 0 || silentMs > TIMEOUT_MS / 2,

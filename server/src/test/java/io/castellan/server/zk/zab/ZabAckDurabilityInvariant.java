@@ -44,8 +44,8 @@ final class ZabAckDurabilityInvariant {
     if (message instanceof ZabMessage.NewLeader newLeader) {
       acked.truncatedZxid = Long.MAX_VALUE;
       if (Zxid.epoch(historyZxid) < newLeader.epoch()) {
-        // A history that already contains this epoch belongs to a NEWLEADER for a late learner, and
-        // is not the initial history.
+        // Record the epoch's initial history. If the history already has transactions of this
+        // epoch, the NEWLEADER is for a learner that joined later and is not recorded.
         initialZxidByEpoch.putIfAbsent(newLeader.epoch(), historyZxid);
       }
     } else if (message instanceof ZabMessage.AckEpoch) {

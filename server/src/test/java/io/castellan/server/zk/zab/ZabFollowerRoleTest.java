@@ -110,7 +110,9 @@ class ZabFollowerRoleTest {
     assertEquals(
         List.of(), actions.stream().filter(ZabAction.LeaveRole.class::isInstance).toList());
     assertEquals(
-        List.of(txn(FIRST + 3)), // the digest is dropped because the snapshot may be fuzzy
+        // the follower logs the transaction without its digest, because the leader's snapshot may
+        // be fuzzy
+        List.of(txn(FIRST + 3)),
         actions.stream()
             .filter(ZabAction.Log.class::isInstance)
             .map(action -> ((ZabAction.Log) action).txn())

@@ -68,7 +68,10 @@ class ZabLeaderRoleTest {
     return actions.stream().anyMatch(ZabAction.LeaveRole.class::isInstance);
   }
 
-  /** The timeout is {@code leader.maxTimeToWaitForEpoch}, capped at {@code initLimit}. */
+  /**
+   * A new leader waits {@code leader.maxTimeToWaitForEpoch} for a quorum to acknowledge its epoch,
+   * but never longer than {@code initLimit}.
+   */
   @ParameterizedTest
   @CsvSource({"500, 500", "-1, 2000", "9000, 2000"})
   void stepsDownWhenQuorumDoesNotAckEpochInTime(long epochLimitMs, long limitMs) {
@@ -124,7 +127,10 @@ class ZabLeaderRoleTest {
     return actions;
   }
 
-  /** Applying a commit may wait for the disk after the other learners have already received it. */
+  /**
+   * The leader may be waiting for the disk before it applies a commit that it has already
+   * broadcast. A learner that connects then must receive that commit in its sync.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void syncIncludesCommitsNotYetAppliedToTree(boolean forceSnapshotSync) {
@@ -144,8 +150,9 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * Dropping the learner is harmless: the leader's tree catches up shortly, and the learner
-   * reconnects.
+   * The leader cannot sync a learner while it has unapplied commits that are missing from the
+   * in-memory committed log. Dropping the learner is harmless, because the leader soon applies them
+   * and the learner reconnects.
    */
   @Test
   void dropsLearnerWhenUnappliedCommitsAreNotInCommittedLog() {
@@ -198,8 +205,8 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * Adopting such an acceptedEpoch would make the next epoch overflow and be persisted as a
-   * negative number on every server.
+   * If the leader adopted a huge acceptedEpoch from a learner, the next epoch would overflow and be
+   * persisted as a negative number on every server.
    */
   @Test
   void dropsLearnerWithImplausibleAcceptedEpoch() {

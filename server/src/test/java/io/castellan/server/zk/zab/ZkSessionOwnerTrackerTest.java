@@ -40,13 +40,15 @@ final class ZkSessionOwnerTrackerTest {
   void rejectsClosedSessionAsEphemeralOwner() {
     owners.setOwner(SESSION_ID, FOLLOWER);
     owners.setRequestConnection(FOLLOWER);
-    // The createSession is proposed but not yet committed.
+    // The session may own ephemeral nodes while its createSession is proposed but not yet
+    // committed.
     assertEquals(KeeperError.OK, owners.checkGlobal(SESSION_ID));
     global.add(SESSION_ID);
     assertEquals(KeeperError.OK, owners.checkGlobal(SESSION_ID));
     global.remove(SESSION_ID);
     owners.remove(SESSION_ID);
-    // A write that was in flight when the session closed.
+    // A write that was in flight when the session closed passes the ordinary session check, but may
+    // not create an ephemeral node.
     assertEquals(KeeperError.OK, owners.check(SESSION_ID));
     assertEquals(KeeperError.SESSION_EXPIRED, owners.checkGlobal(SESSION_ID));
   }

@@ -25,7 +25,7 @@ public record Acl(int perms, Id id) {
   /** The ACL that grants all permissions to the znode's creator. */
   public static final List<Acl> CREATOR_ALL = List.of(new Acl(Permission.ALL, Id.AUTH));
 
-  /** A total order of ACL entries that is consistent with {@link #equals}. */
+  /** Orders ACL entries so that two entries compare as equal only if {@link #equals} is true. */
   public static final Comparator<Acl> ORDER = Acl::compare;
 
   public static Acl read(JuteReader reader) {

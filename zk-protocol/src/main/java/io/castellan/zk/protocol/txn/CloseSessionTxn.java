@@ -14,10 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record CloseSessionTxn(@Nullable List<String> pathsToDelete) implements Txn {
   /**
-   * Reads the body of a closeSession transaction, if it has one. A missing body may be followed
-   * directly by a digest, plus up to three trailing bytes in a log. The digest version, 2, would
-   * then look like a count of two paths. The two cases can be told apart because two paths, each at
-   * least two characters long, do not fit in those 12 to 15 bytes.
+   * Reads the body of a closeSession transaction, if it has one. A transaction without a body may
+   * be followed directly by a 12-byte digest, plus up to three trailing bytes in a log. The
+   * digest's version field, 2, would then look like the path count of a body. The reader tells the
+   * two cases apart by size: two paths of at least two characters each do not fit in 12 to 15
+   * bytes.
    */
   static CloseSessionTxn read(JuteReader reader) {
     int remaining = reader.remaining();

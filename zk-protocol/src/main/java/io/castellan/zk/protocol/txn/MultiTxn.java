@@ -23,7 +23,8 @@ public record MultiTxn(List<Part> parts) implements Txn {
 
     private static Part read(JuteReader reader) {
       int type = reader.readInt("multi txn type");
-      // Nested multis are invalid. Rejecting them also bounds the recursion depth.
+      // A multi transaction must not contain another multi. Rejecting one also bounds the recursion
+      // depth of this reader.
       if (type == OpCode.MULTI.code()) {
         throw JuteException.of("multi txn type", type, "any type except multi");
       }

@@ -22,7 +22,7 @@ class ZkFrameDecoderTest {
               + "00000008fffffffe0000000b");
 
   @Test
-  void decodesSameFramesAtEverySplitPoint() {
+  void decodesSameFramesWhereverInputIsSplit() {
     for (int split = 0; split <= STREAM.length; split++) {
       EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1000));
       channel.writeInbound(Unpooled.copiedBuffer(STREAM, 0, split));
@@ -39,7 +39,7 @@ class ZkFrameDecoderTest {
   }
 
   @Test
-  void acceptsFourLetterWordOnlyAtStartOfServerConnection() {
+  void acceptsFourLetterWordOnlyAsFirstBytesReceivedByServer() {
     EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1000));
     channel.writeInbound(Unpooled.copiedBuffer("ruok\nmore", StandardCharsets.US_ASCII));
     assertEquals(FourLetterWord.RUOK, channel.readInbound());

@@ -109,7 +109,7 @@ class ZkElectionWireFormatTest {
   }
 
   @Test
-  void neededBytesReportsWhenInitialMessageIsComplete() {
+  void detectsWhenInitialElectionMessageHasFullyArrived() {
     for (ElectionHello hello :
         List.of(
             new ElectionHello(null, 7, List.of()),

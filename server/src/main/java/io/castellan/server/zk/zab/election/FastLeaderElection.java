@@ -37,16 +37,16 @@ public final class FastLeaderElection {
   private final Set<Long> unreachable = new HashSet<>();
 
   /**
-   * Reachable servers that have no vote in their own config but do in a proposed config that they
-   * have not seen. They follow any leader and their ACKs then count, so the election does not wait
-   * for a vote that will never arrive.
+   * Reachable servers that are voters in a proposed config but have not seen that config, and so do
+   * not vote. They will follow any leader and their ACKs will count, so the election does not wait
+   * for their votes.
    */
   private final Set<Long> nonVoting = new HashSet<>();
 
   /** The currentEpoch that each voter reported when it last voted for itself. */
   private final Map<Long, Long> currentEpochs = new HashMap<>();
 
-  /** When each voter last sent a LOOKING notification. */
+  /** The time at which each voter last sent a LOOKING notification. */
   private final Map<Long, Long> lastLookingMs = new HashMap<>();
 
   private ZkElectionCandidateState candidateState;
@@ -197,9 +197,9 @@ public final class FastLeaderElection {
   }
 
   /**
-   * Returns whether the sender has not yet received this server's vote, which it would otherwise
-   * have adopted. Its notifications must not postpone the resend timer, or a sender that resends
-   * equally often would never receive the better vote.
+   * Returns whether the sender is LOOKING in this round with a worse vote than this server's, which
+   * means that it has not received this server's vote. Such notifications must not postpone this
+   * server's resend timer, or a sender that keeps resending would never receive the better vote.
    */
   private boolean isBehind(ElectionMessage message) {
     return message.state() == PeerState.LOOKING
@@ -213,7 +213,8 @@ public final class FastLeaderElection {
    */
   public FastLeaderElectionOutput onUnreachable(long serverId, long nowMs) {
     if (!candidateState.quorumVerifier().isVoter(serverId)) {
-      return FastLeaderElectionOutput.NONE; // a non-voter that has disconnected
+      // an unreachable non-voter does not affect the election
+      return FastLeaderElectionOutput.NONE;
     }
     unreachable.add(serverId);
     if (state != PeerState.LOOKING || finalizeAtMs == NO_DEADLINE) {
@@ -255,7 +256,7 @@ public final class FastLeaderElection {
     return new Vote(message.leader(), message.zxid(), message.peerEpoch());
   }
 
-  /** Sends the election result to a server that is still LOOKING, or LOOKING again. */
+  /** Sends the election result to a server that is still LOOKING or has started a new election. */
   private FastLeaderElectionOutput respondToLookingServer(long from, ElectionMessage message) {
     if (message.round() == round) {
       roundVotes.put(from, message);

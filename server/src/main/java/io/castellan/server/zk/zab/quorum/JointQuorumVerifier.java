@@ -15,7 +15,8 @@ public final class JointQuorumVerifier {
 
   private JointQuorumVerifier(List<ZabQuorumVerifier> verifiers) {
     this.verifiers = verifiers;
-    Set<Long> all = new TreeSet<>(); // sorted, to keep simulations deterministic
+    // the voter IDs are sorted so that iteration order is deterministic in simulations
+    Set<Long> all = new TreeSet<>();
     verifiers.forEach(verifier -> all.addAll(verifier.voters()));
     this.voters = Collections.unmodifiableSet(all);
   }

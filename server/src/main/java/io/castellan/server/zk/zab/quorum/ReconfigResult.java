@@ -57,7 +57,8 @@ public record ReconfigResult(KeeperError error, @Nullable Membership membership)
     } catch (ConfigException e) {
       return rejected(KeeperError.BAD_ARGUMENTS);
     } catch (NumberFormatException e) {
-      // Apache ZooKeeper reports these malformed requests as MARSHALLING_ERROR
+      // Apache ZooKeeper returns MARSHALLING_ERROR for a reconfig request whose server list fails
+      // with a NumberFormatException
       return rejected(KeeperError.MARSHALLING_ERROR);
     }
     if (!multiAddressEnabled && next.servers().stream().anyMatch(s -> s.addresses().size() > 1)) {
@@ -71,8 +72,9 @@ public record ReconfigResult(KeeperError error, @Nullable Membership membership)
   }
 
   /**
-   * Parses a complete member list. Apache ZooKeeper detects some errors at a later stage and
-   * reports them as MARSHALLING_ERROR, which a NumberFormatException maps to here.
+   * Parses the complete member list of a non-incremental reconfig. A server key without an ID, or
+   * too few voters, throws NumberFormatException, which the caller reports as MARSHALLING_ERROR to
+   * match Apache ZooKeeper.
    */
   private static Membership parseNewMembers(String text, boolean standaloneEnabled) {
     if (SERVER_KEY_WITHOUT_ID.matcher(text).find()) {

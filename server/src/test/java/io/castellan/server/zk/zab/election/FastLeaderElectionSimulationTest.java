@@ -101,7 +101,8 @@ class FastLeaderElectionSimulationTest {
         long zxid = cluster.simulation.between(0, 2);
         server.save(epoch, zxid);
         Vote vote = new Vote(server.host.id(), zxid, epoch);
-        // On a tie the later server wins, because it has the higher ID.
+        // If two servers have equally recent logs, the one with the higher ID, which this loop
+        // visits later, wins.
         best = NoVoteForOlderLogInvariant.BY_LOG.compare(vote, best) >= 0 ? vote : best;
       }
       cluster.startAll();
@@ -169,7 +170,7 @@ class FastLeaderElectionSimulationTest {
   }
 
   @Test
-  void avoidsNotificationLoopWithUnknownServer() {
+  void avoidsEndlessNotificationExchangeWithServerMissingFromConfig() {
     ZkElectionCandidateState threeVoterState =
         new ZkElectionCandidateState(majority(3), 0, 0, false, "");
     ZkElectionCandidateState fourVoterState =
@@ -180,7 +181,8 @@ class FastLeaderElectionSimulationTest {
         new FastLeaderElection(4, fourVoterState, FastLeaderElectionTimeouts.DEFAULT);
     server1.lookForLeader(threeVoterState, 0);
     server4.lookForLeader(fourVoterState, 0);
-    // server 4 moves to round 2, which server 1 will not adopt
+    // Server 4 moves to election round 2. Server 1 does not adopt that round, because server 4 is
+    // not in its config.
     Deque<OutboundElectionNotification> toServer1 = new ArrayDeque<>();
     server4.lookForLeader(fourVoterState, 0).notifications().stream()
         .filter(notification -> notification.to() == 1)

@@ -24,7 +24,7 @@ class FastLeaderElectionTest {
   private static final long NOW_MS = 1000;
 
   @Test
-  void joinsExistingLeaderConfirmedByQuorumAndLeader() {
+  void joinsExistingLeaderOnceQuorumFollowsItAndItReportsLeading() {
     FastLeaderElection election = looking(1, 5);
     assertNull(receiveDecidedVote(election, 2, PeerState.FOLLOWING));
     assertNull(receiveDecidedVote(election, 3, PeerState.FOLLOWING));
@@ -63,7 +63,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void betterVoteSupersedesPendingResultDuringFinalizeWait() {
+  void betterVoteDuringFinalizeWaitReplacesAgreedVote() {
     FastLeaderElection election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     assertEquals(NOW_MS + 200, election.deadlineMs());

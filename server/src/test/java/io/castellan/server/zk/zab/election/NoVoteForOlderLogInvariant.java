@@ -14,7 +14,10 @@ import java.util.List;
 record NoVoteForOlderLogInvariant(
     List<SimulatedElectionPeer> servers, SimulatedElectionRecorder recorder)
     implements SimulationInvariant {
-  /** The ordering that safety requires, stated independently of the production code. */
+  /**
+   * Orders votes by how recent their log is: by epoch, then by zxid. It is defined here so that the
+   * invariant does not depend on the production comparison.
+   */
   static final Comparator<Vote> BY_LOG =
       Comparator.comparingLong(Vote::peerEpoch).thenComparingLong(Vote::zxid);
 
