@@ -14,8 +14,8 @@ public final class AdminRequestZkWriteLimiter {
   private long newPartitions;
 
   /**
-   * Returns the error for every entry of a request that changes this many resources, or null if
-   * that is within the limit.
+   * Checks the number of resources that one request changes against the limit. Returns the error to
+   * report for all of the request's entries, or null if the count is within the limit.
    */
   public static @Nullable KafkaAdminApiError checkResources(int count) {
     String limitViolation = KafkaRequestResourceLimits.get().checkChanges(count);
@@ -25,8 +25,8 @@ public final class AdminRequestZkWriteLimiter {
   }
 
   /**
-   * Returns the error for the config resource at an index of the request, or null if it may be
-   * altered.
+   * Checks the config resource at the given index of a request. Returns an error if the resource is
+   * listed twice or the request changes too many resources, and null otherwise.
    */
   public static @Nullable KafkaAdminApiError checkConfigResource(
       RequestEntryDeduplicator<?> resources, int index) {
@@ -37,7 +37,8 @@ public final class AdminRequestZkWriteLimiter {
   }
 
   /**
-   * Counts new partitions before their replicas are placed, since placement uses memory for each.
+   * Adds to the number of partitions that the request creates. Call this before assigning replicas,
+   * because the assignment allocates memory for each partition.
    *
    * @throws InvalidAdminRequestException if the request would then create too many partitions
    */

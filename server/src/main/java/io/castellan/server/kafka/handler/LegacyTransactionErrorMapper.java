@@ -31,10 +31,12 @@ public final class LegacyTransactionErrorMapper {
           supportsAbortable ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.INVALID_TXN_STATE;
       case PRODUCER_FENCED -> ErrorCode.INVALID_PRODUCER_EPOCH;
       case CONCURRENT_TRANSACTIONS,
-          // The next two errors mean that the coordinator's metadata does not have this partition
-          // yet,
+          // UNKNOWN_TOPIC_OR_PARTITION means that the coordinator's metadata does not have this
+          // partition yet.
           UNKNOWN_TOPIC_OR_PARTITION,
-          OPERATION_NOT_ATTEMPTED, // or another partition of the same request.
+          // OPERATION_NOT_ATTEMPTED means that the coordinator does not yet know another partition
+          // of the request.
+          OPERATION_NOT_ATTEMPTED,
           COORDINATOR_LOAD_IN_PROGRESS,
           COORDINATOR_NOT_AVAILABLE,
           NOT_COORDINATOR ->

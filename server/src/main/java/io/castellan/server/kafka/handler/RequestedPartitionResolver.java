@@ -79,7 +79,10 @@ public final class RequestedPartitionResolver {
         : findLeader(topic, partition);
   }
 
-  /** See {@link ClusterMetadataLookup#preferredReadReplica}. */
+  /**
+   * Selects a preferred read replica in the consumer's rack; see {@link
+   * ClusterMetadataLookup#preferredReadReplica}.
+   */
   public int preferredReadReplica(List<Integer> brokers, String rack, int choice) {
     return cluster.preferredReadReplica(brokers, rack, choice);
   }

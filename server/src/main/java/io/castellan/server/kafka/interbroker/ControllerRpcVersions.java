@@ -33,8 +33,8 @@ public record ControllerRpcVersions(
   }
 
   /**
-   * Counts the thresholds that the inter-broker protocol version has reached. Each threshold
-   * introduced a new API version.
+   * Counts how many of the given Kafka releases are at or below the inter-broker protocol version.
+   * Each of these releases raised the API's version by one.
    */
   private static int countReached(InterBrokerVersion version, String... thresholds) {
     int reached = 0;

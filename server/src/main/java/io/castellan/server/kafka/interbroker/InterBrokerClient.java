@@ -117,7 +117,9 @@ public final class InterBrokerClient implements AutoCloseable {
 
   private void connect() {
     if (connecting || connection != null) {
-      return; // A draining connection must close first, to keep requests in order.
+      // A connection exists or is being opened. One that is about to be replaced must close first,
+      // to keep requests in order.
+      return;
     }
     connecting = true;
     InetSocketAddress address = InetSocketAddress.createUnresolved(host, port);
@@ -182,7 +184,9 @@ public final class InterBrokerClient implements AutoCloseable {
         disconnectListener.run();
       }
       if (!closed && closedConnection.isDraining()) {
-        connect(); // Reconnect now, so that the next request does not wait for authentication.
+        // The connection was closed because its SASL session was about to expire. Reconnect now, so
+        // that the next request does not wait for authentication.
+        connect();
       }
     }
   }

@@ -202,7 +202,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
 
   @Override
   public void flush(ChannelHandlerContext context) {
-    // Writes are flushed when authentication completes.
+    // Do nothing: the queued writes are flushed when authentication completes.
   }
 
   @Override

@@ -31,7 +31,7 @@ final class AbortedTxnIndexManifest {
     this.listed = listed;
   }
 
-  /** Returns an empty list for a new log. */
+  /** Returns the manifest of a new log, which lists no segments. */
   static AbortedTxnIndexManifest empty(Path directory) {
     return new AbortedTxnIndexManifest(directory.resolve(FILE), Set.of());
   }
@@ -43,7 +43,10 @@ final class AbortedTxnIndexManifest {
         file, text == null ? Set.of() : Set.copyOf(text.lines().toList()));
   }
 
-  /** Returns true if a segment is listed but its loaded transaction index is empty. */
+  /**
+   * Returns true if the segment's transaction index has been lost: the manifest lists the segment,
+   * but the loaded index is empty.
+   */
   boolean isIndexLost(LogSegment segment) {
     return segment.txnIndex().all().isEmpty()
         && listed.contains(Long.toString(segment.baseOffset()));

@@ -5,7 +5,10 @@ public interface CompactionPass {
   /** Returns the offset up to which the log is clean once all groups have been swapped in. */
   long endOffset();
 
-  /** Returns the log's truncation count when the pass started. */
+  /**
+   * Returns how many times the log had been truncated when the compaction started, to detect a
+   * truncation since then.
+   */
   int truncationCount();
 
   /**

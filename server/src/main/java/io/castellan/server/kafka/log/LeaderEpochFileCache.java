@@ -215,7 +215,10 @@ public final class LeaderEpochFileCache {
     return entries.stream().filter(entry -> entry.startOffset < offset).toList();
   }
 
-  /** Replaces the entries with those saved in a recovery mark. */
+  /**
+   * Replaces the leader epochs with those saved in the {@code castellan.mark} file, from which
+   * crash recovery resumes.
+   */
   void restore(List<Entry> saved) {
     entries = List.copyOf(saved);
     dirty = true;

@@ -43,8 +43,8 @@ final class LeaderLogAppender {
   /** Receives validated batches for writing. */
   interface Writer {
     /**
-     * Retains the batches so that the log can write them to the segment together with the other
-     * staged appends.
+     * Queues the batches, so that the log can write them to the segment together with other pending
+     * appends.
      *
      * @param nextOffset the offset after the last batch
      * @param largest the largest timestamp in the batches, with its offset
@@ -119,7 +119,8 @@ final class LeaderLogAppender {
           ErrorCode.INVALID_RECORD, String.valueOf(e.getMessage()), context.logStartOffset);
     } catch (OutOfMemoryError e) {
       return LogAppendResult.rejected(
-          ErrorCode.KAFKA_STORAGE_ERROR, // clients retry after this error
+          // Use KAFKA_STORAGE_ERROR because producers retry after it.
+          ErrorCode.KAFKA_STORAGE_ERROR,
           "Not enough memory to recompress " + bytes + " bytes as " + codec.codecName(),
           context.logStartOffset);
     }
@@ -193,8 +194,9 @@ final class LeaderLogAppender {
   }
 
   /**
-   * Verifies a batch that starts a transaction on this partition and tracks markers. Batches within
-   * an open transaction pass unchecked.
+   * Checks that the coordinator has confirmed the transaction that a batch would start on this
+   * partition (KIP-890). A transaction marker only updates the verification state, and batches of
+   * an already open transaction are not checked.
    */
   private ProducerStateManager.@Nullable Rejection checkTransaction(
       RecordBatch batch, Context context) {

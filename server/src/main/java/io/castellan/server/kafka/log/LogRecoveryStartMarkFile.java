@@ -52,14 +52,14 @@ record LogRecoveryStartMarkFile(
   private static final int VERSION = 0;
   private static final int CRC_BYTES = 4;
 
-  /** Returns the leader epoch of the last record before the mark. */
+  /** Returns the leader epoch of the last record before the offset at which recovery resumes. */
   int latestEpoch() {
     return epochs.isEmpty()
         ? LeaderEpochFileCache.UNDEFINED_EPOCH
         : epochs.get(epochs.size() - 1).epoch();
   }
 
-  /** Atomically replaces the log's recovery mark. */
+  /** Atomically replaces the file that stores the offset from which crash recovery resumes. */
   void write(Path directory, String bootId) {
     Path temporary = directory.resolve(FILE + ".tmp");
     try {
@@ -109,7 +109,10 @@ record LogRecoveryStartMarkFile(
     }
   }
 
-  /** Returns the log's recovery mark, or null if it is missing, corrupt or from another boot. */
+  /**
+   * Reads the file that stores the offset from which crash recovery resumes. Returns null if it is
+   * missing, corrupt or was written before the host last rebooted.
+   */
   static @Nullable LogRecoveryStartMarkFile read(Path directory, String bootId) {
     Path path = directory.resolve(FILE);
     try {
@@ -162,7 +165,10 @@ record LogRecoveryStartMarkFile(
     return producer;
   }
 
-  /** Deletes the recovery mark, which a truncation or repair has invalidated. */
+  /**
+   * Deletes the saved starting point for crash recovery, which a truncation or repair of the log
+   * has invalidated.
+   */
   static void delete(Path directory) {
     SegmentFiles.delete(directory.resolve(FILE));
   }

@@ -42,7 +42,10 @@ final class LogRetentionPolicy {
     return count;
   }
 
-  /** Returns the retention rule that makes this many segments deletable, for logging. */
+  /**
+   * Returns, for logging, the reason why the oldest {@code count} segments are deleted: the log
+   * start offset, {@code retention.ms} or {@code retention.bytes}.
+   */
   static String deletionReason(
       LogSegment[] segments, int count, TopicConfig config, long logStartOffset, long nowMs) {
     if (countBelowLogStart(segments, logStartOffset) >= count) {

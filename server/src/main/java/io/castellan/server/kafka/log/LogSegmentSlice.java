@@ -57,7 +57,10 @@ public final class LogSegmentSlice {
     return size;
   }
 
-  /** Returns true if the reader's upper offset limit lies in a later segment than this slice. */
+  /**
+   * Returns true if the highest offset readable at this isolation level lies in a later segment
+   * than this slice.
+   */
   public boolean hasLaterSegment(FetchIsolation isolation) {
     return view.isInLaterSegment(view.maxReadOffset(isolation), segment.baseOffset());
   }

@@ -109,7 +109,8 @@ final class LogSegments {
    */
   List<LogSegment> replaceAll(long baseOffset, TopicConfig config, long nowMs) {
     List<LogSegment> removed = List.of(segments);
-    // Rename first, because the new segment may have the same name as an old one.
+    // Rename the old segments' files first, because the new segment may have the same file name as
+    // one of them.
     removed.forEach(segment -> segment.renameTo(SegmentFiles.DELETED));
     segments =
         new LogSegment[] {

@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogView {
   /**
-   * Recent appends up to this size are scanned without the index, which may have no entry for them
-   * and may not be cached.
+   * If the recently appended data at the end of a segment is at most this large, a read within it
+   * scans the batches without the offset index, which may have no entry for them and may not be in
+   * the page cache.
    */
   private static final int MAX_LINEAR_SCAN_BYTES = 8192;
 
@@ -303,7 +304,8 @@ public final class LogView {
     }
     int position = from;
     int firstBatchBytes = 0;
-    // A read of the whole last append does not need the size of its first batch.
+    // Finding the first batch and its size can be skipped when the read returns exactly the most
+    // recent append.
     if (!isInLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
       SegmentBatchHeaderCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
@@ -396,8 +398,9 @@ public final class LogView {
   }
 
   /**
-   * Returns null if the log is closed. In an open log the file was deleted externally, so this
-   * reports it and throws rather than claim that no record matches.
+   * Handles a segment file that is missing during an offset lookup. Returns null if the log has
+   * been closed. Otherwise the file was deleted externally, so this method requests a repair and
+   * rethrows, instead of claiming that no record matches.
    */
   private @Nullable TimestampAndOffset handleMissingSegment(SegmentFileMissingException e) {
     LogSegment active = segments[segments.length - 1];

@@ -77,7 +77,10 @@ public final class PartitionLog {
   /** Whether indexes and producer state still describe records that a truncation has removed. */
   private boolean truncationPending;
 
-  /** Whether a repair has changed the segments and the result has not been fsynced yet. */
+  /**
+   * Whether the segments were changed to repair missing or corrupt files, and the result has not
+   * been fsynced yet.
+   */
   private boolean repairPending;
 
   /** Whether a segment may still have a pending {@link PostRecoverySegmentCrcCheck}. */
@@ -136,7 +139,7 @@ public final class PartitionLog {
     return view;
   }
 
-  /** Redirects readers of this log's views to the log that replaces it. */
+  /** Redirects readers that hold a snapshot of this log to the log that replaces it. */
   public void replacedBy(PartitionLog next) {
     ownerCheck.run();
     successor = next;
@@ -176,7 +179,10 @@ public final class PartitionLog {
     rollAge.recompute(config);
   }
 
-  /** Returns the offset of the next record, including staged appends. */
+  /**
+   * Returns the offset of the next record, counting appends that are queued but not yet written to
+   * the segment file.
+   */
   public long logEndOffset() {
     return offsets.logEndOffset;
   }
@@ -224,7 +230,8 @@ public final class PartitionLog {
 
   /** Returns the offsets to write to the log directory's checkpoints. */
   public LogCheckpointOffsets checkpointOffsets() {
-    // these offsets do not depend on staged appends, so they need not be written first
+    // Queued appends need not be written first, because they do not affect the checkpointed
+    // offsets.
     ownerCheck.run();
     boolean impliedByFirstSegment = offsets.logStartOffset <= segments.first().baseOffset();
     return new LogCheckpointOffsets(
@@ -326,7 +333,9 @@ public final class PartitionLog {
     }
     LogSegment active = segments.writable(config);
     if (!staged) {
-      active.ensureOpen(); // open the file first, so that a failure needs no rollback
+      // Open the segment file before queuing the batches, so that a failure to open it needs no
+      // rollback.
+      active.ensureOpen();
       staged = true;
       offsets.lastAppendPosition = active.sizeInBytes();
       offsets.lastAppendOffset = offsets.logEndOffset;
@@ -360,7 +369,8 @@ public final class PartitionLog {
     if (staged) {
       commitStaged();
     }
-    // Check even if nothing is staged, because a roll may already have written the appends.
+    // Check whether an fsync is due even if no appends are queued, because a segment roll may
+    // already have written them.
     if (flusher.isFlushDue(config, nowMs)) {
       flush();
     }
@@ -378,8 +388,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Rolls back the staged appends after a retriable failure, restoring the state of the last
-   * published view. The producer state is rebuilt from the last snapshot and the batches after it.
+   * Rolls back the queued appends after a retriable write failure, restoring the state that readers
+   * last saw. The producer state is rebuilt from the last snapshot and the batches after it.
    */
   private StorageException rollBackStaged(StorageException cause) {
     if (staged) {
@@ -403,8 +413,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Commits staged appends and completes any pending truncation. Every other change to the log
-   * starts with this, to preserve ordering.
+   * Writes the queued appends and completes any pending truncation. Every other change to the log
+   * calls this first, so that changes take effect in order.
    */
   private void prepareForChange() {
     commitIfStaged();
@@ -418,7 +428,10 @@ public final class PartitionLog {
     }
   }
 
-  /** Updates the leader epochs, producer state and transaction index from staged batches. */
+  /**
+   * Updates the leader epochs, producer state and transaction index from batches that were just
+   * queued for writing.
+   */
   private void updateStateFromBatches(LogSegment active, ByteBuf batches, int index, int bytes) {
     try {
       for (records.wrap(batches, index, bytes); records.next(); ) {
@@ -436,7 +449,8 @@ public final class PartitionLog {
         }
       }
     } catch (InvalidRecordException e) {
-      // The batches were validated before staging, so the buffer must have been modified since.
+      // The batches were validated before they were queued for writing, so the buffer must have
+      // been modified since.
       throw new IllegalStateException(
           "A validated batch became invalid while it was being appended to " + topicPartition, e);
     }
@@ -464,8 +478,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Advances the log end offset without appending, so that a future log can mirror a gap at the end
-   * of its source.
+   * Advances the log end offset without appending. A future log uses this to reproduce an offset
+   * gap at the end of the log that it copies.
    */
   public void skipTo(long offset, long nowMs) {
     prepareForChange();
@@ -653,8 +667,8 @@ public final class PartitionLog {
     }
     if (repairPending) {
       finishTruncation();
-      // Snapshot and flush at the log end, so that recovery neither replays across the gap nor
-      // mistakes it for a power loss.
+      // The repair may have left an offset gap. Write a producer snapshot at the log end and fsync,
+      // so that recovery neither replays across the gap nor mistakes it for a power loss.
       flusher.onTruncate(offsets.logEndOffset);
       if (offsets.logEndOffset > 0) {
         flusher.onSnapshot(
@@ -758,7 +772,8 @@ public final class PartitionLog {
   public void truncateTo(long offset, long nowMs) {
     prepareForChange();
     if (offset >= offsets.logEndOffset) {
-      // A former leader that wrote no records has an epoch that the new leader may not know.
+      // No records need truncating, but drop any leader epoch without records: if this broker led
+      // without writing, the new leader may not know that epoch.
       epochs.truncateFromEnd(offsets.logEndOffset);
       publish();
       return;
@@ -777,7 +792,8 @@ public final class PartitionLog {
             ? offset
             : Math.min(offset, Math.max(offsets.logStartOffset, firstRemovedBatch.baseOffset()));
     List<LogSegment> removed = segments.removeAfter(offset);
-    LogSegments.markDeleted(removed); // newest first, so that a crash leaves no gap
+    // Delete the newest segments first, so that a crash midway leaves no gap in the log.
+    LogSegments.markDeleted(removed);
     if (firstRemovedBatch != null) {
       lastKeptSegment.truncateLog(firstRemovedBatch.position());
     }
@@ -872,8 +888,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Writes a recovery mark if crash recovery would otherwise scan more than {@code intervalBytes}.
-   * Returns true if a mark was written.
+   * Saves the log end offset as the point from which crash recovery resumes, if recovery would
+   * otherwise scan more than {@code intervalBytes}. Returns true if it was saved.
    */
   public boolean maybeWriteRecoveryMark(int intervalBytes) {
     prepareForChange();

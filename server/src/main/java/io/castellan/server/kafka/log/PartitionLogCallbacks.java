@@ -36,8 +36,8 @@ public interface PartitionLogCallbacks {
   boolean allowsRepair();
 
   /**
-   * Reports that records from this offset are about to be dropped. Called during a repair, before
-   * readers see the gap, so the owner must not call back into the log.
+   * Reports that a repair of missing or corrupt files is about to drop records from this offset on.
+   * It is called before readers see the gap, and the partition must not call back into the log.
    */
   void onRecordsLost(long fromOffset);
 

@@ -25,8 +25,9 @@ final class PartitionLogFlusher {
   private static final Logger log = LoggerFactory.getLogger(PartitionLogFlusher.class);
 
   /**
-   * The interval between recovery marks grows by its base size for every this many producers. This
-   * keeps the mark file at about 1% of the data written between marks.
+   * For every this many producers, one more interval of data must be appended before the crash
+   * recovery starting point is saved again. That file contains the producer state, and this rule
+   * keeps it at about 1% of the data written between saves.
    */
   private static final int PRODUCERS_PER_MARK_INTERVAL = 300;
 
@@ -94,7 +95,8 @@ final class PartitionLogFlusher {
     LogRecoveryStartMarkFile.delete(directory);
     markedSegment = -1;
     recoveryPoint = Math.min(recoveryPoint, endOffset);
-    // records appended after the truncation are not covered by the in-flight task
+    // The fsync task in flight does not cover records appended after this truncation, so it must
+    // not advance the recovery point past here.
     taskEndOffset = Math.min(taskEndOffset, endOffset);
     // Fsync the directory with the next flush, or a power loss could bring back the deleted
     // segments after new records were written.
@@ -102,9 +104,9 @@ final class PartitionLogFlusher {
   }
 
   /**
-   * Writes a recovery mark at the log end offset if the active segment has grown by more than
-   * {@code intervalBytes} since the last mark, and returns true if it did. Nothing is fsynced. A
-   * failure is harmless because the previous mark remains valid.
+   * Saves the log end offset as the starting point for crash recovery if the active segment has
+   * grown by more than {@code intervalBytes} since the last save, and returns true if it did.
+   * Nothing is fsynced. A failure is harmless because the previous starting point remains valid.
    */
   boolean maybeWriteRecoveryMark(
       LogSegment active, long endOffset, ProducerStateManager producers, int intervalBytes) {
@@ -114,8 +116,8 @@ final class PartitionLogFlusher {
       return false;
     }
     markedSegment = active.baseOffset();
-    // Advance the position even if the write fails, so that the next attempt waits for another
-    // interval.
+    // Update markedPosition even if writing the file fails, so that the next attempt waits until
+    // another intervalBytes have been appended.
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();
@@ -150,8 +152,8 @@ final class PartitionLogFlusher {
     unflushedSnapshots.clear();
     if (!directorySynced) {
       fsyncDirectory(directory);
-      // A new log creates its files with its first record, and the directory needs another fsync
-      // then.
+      // A new log has no files until its first record is appended, so until then the directory must
+      // be fsynced again by the next flush.
       directorySynced = segments[activeIndex].hasFiles();
     }
     epochs.writeIfDirty();

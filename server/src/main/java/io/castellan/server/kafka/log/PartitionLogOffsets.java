@@ -7,7 +7,10 @@ package io.castellan.server.kafka.log;
 final class PartitionLogOffsets {
   long logStartOffset;
 
-  /** The offset of the next record. Includes staged appends. */
+  /**
+   * The offset of the next record, counting appends that are queued but not yet written to the
+   * segment file.
+   */
   long logEndOffset;
 
   long highWatermark;
@@ -19,8 +22,8 @@ final class PartitionLogOffsets {
   int truncationCount;
 
   /**
-   * The position in the active segment at which the last write starts. One write may hold several
-   * staged appends.
+   * The position in the active segment at which the last write starts. One write may combine
+   * several appends.
    */
   int lastAppendPosition;
 

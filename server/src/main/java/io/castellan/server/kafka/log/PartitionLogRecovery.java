@@ -110,7 +110,10 @@ public final class PartitionLogRecovery {
   /** The producer state at the log end offset, or null if recovery did not scan up to there. */
   private @Nullable ProducerStateManager producersAtEnd;
 
-  /** Whether recovery resumed from the state saved in a recovery mark. */
+  /**
+   * Whether recovery resumed from the offset and state saved in {@link LogRecoveryStartMarkFile}
+   * instead of scanning the whole segment.
+   */
   private boolean resumedFromMark;
 
   /** Whether every batch of the log was scanned. */
@@ -251,7 +254,8 @@ public final class PartitionLogRecovery {
     try {
       epochs.writeIfDirty();
     } catch (StorageException e) {
-      if (!e.isFull()) { // if the disk is full, the next flush writes the checkpoint
+      if (!e.isFull()) {
+        // A full disk is not fatal here, because the next flush writes the leader epoch checkpoint.
         throw e;
       }
     }
@@ -295,8 +299,9 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns true if the segment has a batch that reaches the offset and directly follows the
-   * previous batch. A batch with a corrupt base offset does not satisfy both.
+   * Returns true if the segment really extends to the given offset: a batch reaches that offset and
+   * starts right after the previous batch. The second check rules out a batch whose base offset is
+   * corrupt.
    */
   private boolean continuesPast(LogSegment segment, long offset) {
     SegmentBatchHeaderCursor cursor =
@@ -384,8 +389,9 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Scans the active segment from the recovery mark, provided the host has not rebooted since the
-   * mark was written. Returns the log end offset, or -1 if there is no usable mark.
+   * Scans the active segment from the offset saved in {@link LogRecoveryStartMarkFile}, provided
+   * the host has not rebooted since that file was written. Returns the log end offset, or -1 if the
+   * file is missing or unusable.
    */
   private long recoverFromMark() {
     int last = segments.size() - 1;
@@ -412,9 +418,10 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns the position of the recovery mark in the active segment and truncates the indexes to
-   * it. Returns -1 if the indexes are corrupt or the mark is stale, for example because Apache
-   * Kafka, which ignores marks, truncated the log and appended records of a later epoch.
+   * Returns the position in the active segment of the saved offset from which recovery resumes, and
+   * truncates the indexes to that offset. Returns -1 if the indexes are corrupt or the saved offset
+   * is stale, for example because Apache Kafka, which ignores the file that stores it, truncated
+   * the log and appended records of a later epoch.
    */
   private int positionOf(LogRecoveryStartMarkFile mark, LogSegment active) {
     SegmentIndexes indexes = active.indexes();
@@ -422,7 +429,7 @@ public final class PartitionLogRecovery {
         || !active.hasFiles()
         || !indexes.load(active.sizeInBytes())
         || txnIndexes.isIndexLost(active)
-        // Reject corrupt index entries with a loose upper bound on their offsets.
+        // An index entry whose offset exceeds this generous upper bound must be corrupt.
         || !indexes.allEntriesBelow(mark.offset() + active.sizeInBytes())
         || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
@@ -433,7 +440,8 @@ public final class PartitionLogRecovery {
     long end = -1;
     int epoch = LeaderEpochFileCache.UNDEFINED_EPOCH;
     try {
-      // Stop at the mark, because only preallocated space may follow it.
+      // Stop at the offset from which recovery resumes, because what follows may be just
+      // preallocated space.
       while (end < mark.offset() && cursor.next() && cursor.lastOffset() < mark.offset()) {
         end = cursor.lastOffset() + 1;
         epoch = cursor.leaderEpoch();
@@ -442,7 +450,7 @@ public final class PartitionLogRecovery {
         }
       }
     } catch (InvalidRecordException e) {
-      return -1; // fall back to scanning the whole segment
+      return -1; // A batch is corrupt, so the caller must scan the whole segment.
     }
     indexes.setMaxTimestamp(largest);
     return end == mark.offset() && epoch == mark.latestEpoch() ? cursor.end() : -1;
@@ -601,8 +609,8 @@ public final class PartitionLogRecovery {
     boolean lostToPowerFailure =
         unflushed && PowerLossZeroPageDetector.hasLostPages(segment, validBytes);
     Path nextValidFile = null;
-    // Everything after lost pages is discarded anyway, so skip the search, which is slow in a
-    // preallocated file.
+    // If a power loss zeroed pages here, everything after them is discarded anyway, so skip the
+    // search for a later valid batch, which is slow in a preallocated file.
     long nextValidPosition =
         lostToPowerFailure
             ? -1
@@ -645,8 +653,8 @@ public final class PartitionLogRecovery {
         problem);
     segment.truncateTail(validBytes);
     if (lostToPowerFailure && end < nextBaseOffset(index)) {
-      // If the segment reaches the next base offset, only unused preallocated space was removed and
-      // the later segments stay.
+      // Delete the later segments only if this one now ends before the next one's base offset.
+      // Otherwise the truncation removed only unused preallocated space.
       deleteSegmentsAfter(index);
     }
   }

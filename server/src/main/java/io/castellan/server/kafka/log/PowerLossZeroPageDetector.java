@@ -17,7 +17,10 @@ final class PowerLossZeroPageDetector {
 
   private PowerLossZeroPageDetector() {}
 
-  /** Returns true if the corrupt batch at this position contains zero-filled lost pages. */
+  /**
+   * Returns true if the corrupt batch at this position contains zero-filled pages, which a power
+   * loss leaves where data never reached the disk.
+   */
   static boolean hasLostPages(LogSegment segment, int position) {
     int size = segment.sizeInBytes();
     int remaining = size - position - RecordBatch.LOG_OVERHEAD;
@@ -25,7 +28,8 @@ final class PowerLossZeroPageDetector {
       return false;
     }
     int length = read(segment, position + Long.BYTES, Integer.BYTES).getInt();
-    // An impossible length is another kind of corruption, unless the header itself is zeroed.
+    // If the batch's length field is out of range, look for zeros only in the offset and length
+    // fields. Without zeros there, the corruption was not caused by a power loss.
     int until =
         position + RecordBatch.LOG_OVERHEAD + (length < 0 || length > remaining ? 0 : length);
     for (int from = position; from < until; ) {

@@ -45,7 +45,7 @@ public final class SegmentFlushTask implements Runnable {
       PartitionLogFlusher.fsyncDirectory(directory);
       done = true;
     } catch (SegmentFileMissingException deleted) {
-      // The next flush task covers the segments that remain.
+      // A segment was deleted meanwhile. The next flush task fsyncs the remaining segments.
       LOG.debug("Segment was deleted before it could be flushed directory={}", directory, deleted);
     } finally {
       segments.forEach(LogSegment::release);

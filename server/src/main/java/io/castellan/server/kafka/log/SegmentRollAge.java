@@ -13,7 +13,8 @@ final class SegmentRollAge {
   private long maxAgeMs;
 
   SegmentRollAge(TopicPartition topicPartition, TopicConfig config) {
-    // The jitter only spreads partitions apart, so a fixed seed per partition is enough.
+    // The jitter only has to make partitions roll at different times, so a fixed seed per partition
+    // is enough.
     this.random = new SplittableRandom(topicPartition.hashCode());
     recompute(config);
   }

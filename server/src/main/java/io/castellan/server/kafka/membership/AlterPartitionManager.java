@@ -83,7 +83,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
             older.callback.accept(new AlterPartitionResult.Unknown());
           }
           if (!sendScheduled) {
-            // Send after the tasks already queued, so that one request carries their changes too.
+            // Send only after the tasks already queued on the lane have run, so that one
+            // AlterPartition request carries their ISR changes too.
             sendScheduled = true;
             lane.execute(
                 () -> {

@@ -91,7 +91,8 @@ public final class AuthorizerZkSession implements AutoCloseable {
     znodes.createChroot(
         error -> {
           if (error == KeeperError.OK) {
-            // Without a chroot nothing has been sent yet, so use a read to confirm the session.
+            // If no chroot is configured, no request has reached ZooKeeper yet, so issue a read to
+            // confirm that the session works.
             znodes.exists(
                 AclChangeNotificationZnode.LITERAL_PARENT, false, read -> ready.complete(null));
           } else {

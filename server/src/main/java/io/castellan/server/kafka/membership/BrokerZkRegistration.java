@@ -108,7 +108,8 @@ final class BrokerZkRegistration {
    */
   void register(LongConsumer done, Consumer<String> onFailure) {
     if (pollTimer != null) {
-      pollTimer.cancel(); // This poll belongs to an expired session.
+      // Stop waiting for the broker ID to become free on behalf of the previous, expired session.
+      pollTimer.cancel();
     }
     String path = BrokerZnode.path(brokerId);
     outdated = false;
@@ -168,7 +169,8 @@ final class BrokerZkRegistration {
             return;
           }
           if (!result.isOk()) {
-            return; // The session expired.
+            // The ZooKeeper session has expired. The caller registers again in the new session.
+            return;
           }
           long owner = result.get().stat().ephemeralOwner();
           if (owner == znodes.sessionId()) {

@@ -36,7 +36,8 @@ public final class BrokerZkSessionStats {
       @Override
       public void onExpired() {
         expiries.increment();
-        state = "CONNECTING"; // A new session is being established.
+        // After an expiry the client establishes a new session, so the state is CONNECTING.
+        state = "CONNECTING";
         listener.onExpired();
       }
 

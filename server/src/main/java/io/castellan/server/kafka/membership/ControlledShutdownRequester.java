@@ -77,7 +77,8 @@ final class ControlledShutdownRequester {
   /** Makes one controlled shutdown attempt. */
   private void request() {
     if (metadataCache.image().brokers().size() < 2) {
-      done.run(); // No other broker can take over.
+      // This is the only live broker, so no other broker can take over its partitions.
+      done.run();
       return;
     }
     // The attempt needs a timeout: if the whole cluster stops at once, there may be no controller
@@ -133,7 +134,8 @@ final class ControlledShutdownRequester {
 
   private void onAttemptResult(int attempt, ErrorCode error, int remaining) {
     if (!isCurrentAttempt(attempt)) {
-      return; // This attempt has already timed out.
+      // Ignore a late result of a controlled shutdown attempt that has already timed out.
+      return;
     }
     if (error != ErrorCode.NONE) {
       retry(error.toString());

@@ -39,10 +39,10 @@ public final class FinalizedFeatureAdmin {
   }
 
   /**
-   * Creates the admin.
+   * Creates the feature admin.
    *
-   * @param flushPublished applies published changes to the image immediately instead of when the
-   *     lane is drained
+   * @param flushPublished makes pending metadata changes visible immediately, instead of when the
+   *     lane has run all its queued tasks
    */
   FinalizedFeatureAdmin(
       RetryingZkClient znodes,
@@ -115,8 +115,8 @@ public final class FinalizedFeatureAdmin {
                     delta.setFeatures(
                         new FinalizedFeatures(written.get().stat().version(), levels));
                     publish.accept(delta);
-                    // Update the image before responding, because the client may describe the
-                    // features right after the response.
+                    // Update this broker's metadata cache before responding, because the client may
+                    // describe the features right after the response.
                     flushPublished.run();
                     done.accept(ErrorCode.NONE);
                   } else {

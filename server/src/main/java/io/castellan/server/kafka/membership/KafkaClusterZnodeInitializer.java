@@ -118,7 +118,8 @@ final class KafkaClusterZnodeInitializer {
                 data,
                 CreateMode.PERSISTENT,
                 result -> {
-                  // Another broker may have created it first, so read back the stored ID.
+                  // Another broker may have created the cluster ID znode first, so read back the
+                  // stored ID.
                   if (result.isOk() || result.error() == KeeperError.NODE_EXISTS) {
                     findClusterId(done);
                   } else {

@@ -63,8 +63,8 @@ final class KafkaZnodeVersionSelector {
   }
 
   /**
-   * Returns the old protocol version that the feature znode indicates, or null for a current
-   * cluster.
+   * Returns the inter-broker protocol version to assume if the {@code /feature} znode shows that
+   * the cluster has old brokers, or null if it does not.
    */
   private static @Nullable String detectOldVersion(byte @Nullable [] data) {
     try {
@@ -77,7 +77,8 @@ final class KafkaZnodeVersionSelector {
               + " writing znodes in their format. Set {} to choose the format",
           e.getMessage(),
           IBP_KEY);
-      return OLD_CLUSTER_VERSION; // Every broker can read this format.
+      // Fall back to the old znode format, which every broker can read.
+      return OLD_CLUSTER_VERSION;
     }
   }
 }

@@ -57,8 +57,9 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
           new MisparsedZkChrootDetector()
               .clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
-    // A cluster under the literal chroot counts only if its ID matches the stored one, because a
-    // start that failed on a cluster ID mismatch leaves an unused cluster there.
+    // Use the chroot as literally written only if the cluster ID under it matches the one in
+    // meta.properties. An earlier start that failed on a cluster ID mismatch may have left an
+    // unused cluster there.
     String stored = config.storedClusterId();
     if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
       return config;
@@ -115,7 +116,8 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
     return result;
   }
 
-  // Session events are ignored, because the result of the single request reflects them.
+  // ZooKeeper session events are ignored, because any connection problem shows in the result of the
+  // one read request.
 
   @Override
   public void onConnected(ZkSessionCredentials session) {}

@@ -93,7 +93,8 @@ final class RemoteControllerConnection {
 
           @Override
           public void onRecovered() {
-            // Nothing to do: ZooKeeper determines who the controller is now.
+            // Nothing to do when the former controller is reachable again, because ZooKeeper
+            // determines which broker is the controller now.
           }
         });
   }

@@ -99,8 +99,9 @@ public final class ZkStores {
   }
 
   /**
-   * Loads the user configs into the image. Clients may authenticate before the broker has joined,
-   * and they do not retry if their user is unknown. After joining, these configs are kept current.
+   * Loads the user configs, which hold the SCRAM credentials, into the metadata cache. Clients may
+   * authenticate before the broker has joined the cluster, and they do not retry if their user is
+   * unknown. After joining, these configs are kept current.
    */
   public CompletableFuture<Void> loadUserConfigs() {
     CompletableFuture<Void> loaded = new CompletableFuture<>();

@@ -264,7 +264,7 @@ public final class ZkTopicAdmin {
   }
 
   /**
-   * Loads the configs of these topics into the image.
+   * Loads the configs of these topics from ZooKeeper into the metadata cache.
    *
    * @param onLoaded runs on the controller lane afterwards
    */

@@ -18,7 +18,8 @@ public record TopicImage(String name, Uuid id, List<PartitionImage> partitions) 
 
   /** Returns the partition with this index, or null. */
   public @Nullable PartitionImage partition(int index) {
-    // Fast path: indexes have gaps only while partitions are being created.
+    // Fast path: a partition's index normally equals its position in the list. Indexes have gaps
+    // only while partitions are being created.
     if (index >= 0 && index < partitions.size()) {
       PartitionImage candidate = partitions.get(index);
       if (candidate.partition() == index) {

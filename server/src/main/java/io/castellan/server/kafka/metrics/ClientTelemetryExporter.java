@@ -15,7 +15,8 @@ final class ClientTelemetryExporter {
   private ClientTelemetryExporter() {}
 
   static void addTo(PrometheusTextWriter text, ClientTelemetryManager telemetry) {
-    // Keyed by family and label set, because different names or labels can be equal once sanitized.
+    // Samples are keyed by Prometheus metric name and label set to remove duplicates, because
+    // different client names or labels can become equal once sanitized.
     Map<String, Map<String, Double>> gauges = new TreeMap<>();
     Map<String, Map<String, Double>> counters = new TreeMap<>();
     telemetry.forEachSample(
@@ -72,7 +73,10 @@ final class ClientTelemetryExporter {
     return sanitized.isEmpty() ? "_" : sanitized.toString();
   }
 
-  /** Prefixes non-standard names, so that a client cannot impersonate the broker's own metrics. */
+  /**
+   * Adds the prefix {@code client_} to metric names outside {@code org.apache.kafka}, so that a
+   * client cannot impersonate the broker's own metrics.
+   */
   private static String withClientPrefix(String name) {
     return name.startsWith("org_apache_kafka_") ? name : "client_" + name;
   }

@@ -97,7 +97,7 @@ class InterBrokerClientTest {
     try (Socket socket = peer.accept()) {
       acceptLogin(socket);
       int firstCorrelationId = readRequest(socket);
-      // There is one event loop, so the session timer has fired once this later task has run.
+      // Wait for the SASL session timer to fire, by scheduling a later task on the same event loop.
       secured.eventLoops().next().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).get();
       CompletableFuture<Short> second = sendStopReplica(2);
       respond(socket, firstCorrelationId, 11);
@@ -153,7 +153,7 @@ class InterBrokerClientTest {
     out.writeInt(10);
     out.writeInt(correlationId);
     out.writeShort(0);
-    out.writeInt(0); // Empty mechanism list.
+    out.writeInt(0); // The response lists no SASL mechanisms.
   }
 
   /** Accepts a SASL login with any credentials. */
@@ -164,8 +164,8 @@ class InterBrokerClientTest {
     out.writeInt(12);
     out.writeInt(correlationId);
     out.writeShort(0);
-    out.writeShort(-1); // Null error message.
-    out.writeInt(0); // Empty token.
+    out.writeShort(-1); // A length of -1 encodes a null error message.
+    out.writeInt(0); // The response carries an empty SASL token.
     out.flush();
   }
 
@@ -263,7 +263,7 @@ class InterBrokerClientTest {
     out.writeInt(correlationId);
     out.writeByte(0); // No tagged fields in the header.
     out.writeShort(error);
-    out.writeByte(1); // No partition errors.
+    out.writeByte(1); // An empty compact array: the response has no partition errors.
     out.writeByte(0);
     out.flush();
   }

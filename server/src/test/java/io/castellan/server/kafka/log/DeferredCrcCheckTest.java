@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests a volume that loses unflushed pages below the recovery mark without a reboot. */
+/**
+ * Tests the background CRC check of batches that crash recovery skipped. It detects unflushed pages
+ * that a volume lost although the host did not reboot.
+ */
 class DeferredCrcCheckTest {
   private static final int BATCH_BYTES = 72;
 
@@ -92,7 +95,7 @@ class DeferredCrcCheckTest {
   }
 
   @Test
-  void intactLogIsVerifiedOnce() throws Exception {
+  void checkOfIntactLogCompletesAndLetsRecoveryPointAdvance() throws Exception {
     try (PartitionLogFixture test = crashWithCorruptBatch(-1)) {
       requireNonNull(test.log.pendingVerification()).verifyNextChunk();
       assertNull(test.log.pendingVerification());
@@ -111,7 +114,7 @@ class DeferredCrcCheckTest {
   }
 
   @Test
-  void readsRecoveryMarkInVersion0Format() throws Exception {
+  void readsRecoveryStartFileInVersion0Format() throws Exception {
     Files.write(
         root.resolve(LogRecoveryStartMarkFile.FILE),
         HexFormat.of()
@@ -129,8 +132,8 @@ class DeferredCrcCheckTest {
   }
 
   /**
-   * Writes five batches and a recovery mark, zeroes the records of one batch unless its index is
-   * negative, and crashes.
+   * Writes five batches and saves the log end as the starting point for recovery. Then zeroes the
+   * records of the batch at {@code corruptIndex}, unless that is negative, and simulates a crash.
    */
   private PartitionLogFixture crashWithCorruptBatch(int corruptIndex) throws IOException {
     PartitionLogFixture test = PartitionLogFixture.create(root);

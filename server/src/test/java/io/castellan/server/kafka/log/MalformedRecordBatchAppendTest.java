@@ -93,8 +93,8 @@ class MalformedRecordBatchAppendTest {
                 random.nextInt(3), 0, random.nextInt(3), false, "d", "e");
     int changes = random.nextInt(4);
     for (int i = 0; i < changes; i++) {
-      // Mostly corrupt the header fields. Keep the magic and size, or every batch would be rejected
-      // for the same reason.
+      // Put most corruptions in the batch header. Rarely touch the magic and size fields, or every
+      // batch would be rejected for the same reason.
       int end = random.nextInt(4) == 0 ? batch.readableBytes() : RecordBatch.HEADER_SIZE;
       int index = CRC_OFFSET + 4 + random.nextInt(end - CRC_OFFSET - 4);
       batch.setByte(

@@ -271,7 +271,7 @@ class PartitionLogCrashConsistencyTest {
         next++;
       }
       if (next == 0) {
-        continue; // the log is still being created
+        continue; // Skip crash points at which the log was still being created.
       }
       if (random.nextInt(SAMPLE_INTERVAL) > 0) {
         continue;

@@ -33,9 +33,9 @@ import java.util.stream.Collectors;
  */
 final class PartitionLogCrashWorkload {
   /**
-   * The expected contents of the log at one point in the file journal.
+   * The expected contents of the log at one point in the recorded sequence of file operations.
    *
-   * @param crashPoint the position in the file journal
+   * @param crashPoint the position in that sequence
    * @param records all data records by offset, as {@code producer:key=value}
    * @param aborted the offsets of aborted records
    * @param committed the offsets visible to a read_committed consumer

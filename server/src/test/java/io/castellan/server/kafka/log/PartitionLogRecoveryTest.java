@@ -69,14 +69,15 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void zerosInBatchWithValidCrcAreNotTreatedAsLostPages() throws Exception {
+  void zerosInBatchWithValidCrcAreNotMistakenForPowerLoss() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(PartitionLogFixture.NOW, "one");
       long secondBatchPosition = Files.size(lastSegment(test));
       test.appendValues(PartitionLogFixture.NOW, "\0".repeat(20_000));
       test.appendValues(PartitionLogFixture.NOW, "three");
       byte[] bytes = Files.readAllBytes(lastSegment(test));
-      bytes[(int) secondBatchPosition + 7] = 0; // changes the base offset from 1 to 0
+      // Corrupt the second batch's base offset, changing it from 1 to 0.
+      bytes[(int) secondBatchPosition + 7] = 0;
       Files.write(lastSegment(test), bytes);
       StorageException failure = assertThrows(StorageException.class, test::crash);
       assertTrue(
@@ -207,12 +208,12 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void processCrashRecoveryScansOnlyAfterRecoveryMark() throws Exception {
+  void recoveryAfterProcessCrashScansOnlyFromSavedStartOffset() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "index.interval.bytes", "50")) {
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "a", "b"), 3);
       test.appendValues(PartitionLogFixture.NOW + 9, "latest");
-      // A producer that received no responses retries both of these batches.
+      // The test later resends these two batches, as a producer that received no responses would.
       test.append(PartitionLogFixture.producerBatch(7, 0, 2, false, "c"), 5);
       test.append(PartitionLogFixture.producerBatch(7, 0, 3, false, "d"), 5);
       test.log.maybeWriteRecoveryMark(0);
@@ -240,7 +241,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void usesRecoveryMarkAtEndOfPreallocatedSegment() throws Exception {
+  void recoveryResumesFromSavedOffsetAtEndOfPreallocatedSegment() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.appendValues(PartitionLogFixture.NOW, "a");
@@ -256,10 +257,11 @@ class PartitionLogRecoveryTest {
   }
 
   /**
-   * Writing the recovery mark can fail when client connections have exhausted the file descriptors.
+   * Saving the starting point for crash recovery can fail when client connections have exhausted
+   * the file descriptors.
    */
   @Test
-  void failureToWriteRecoveryMarkKeepsPreviousMarkValid() throws Exception {
+  void failureToSaveRecoveryStartOffsetKeepsPreviousOneValid() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(PartitionLogFixture.NOW, "a");
       assertTrue(test.log.maybeWriteRecoveryMark(0));
@@ -267,7 +269,9 @@ class PartitionLogRecoveryTest {
       Files.createDirectory(test.directory.resolve(LogRecoveryStartMarkFile.FILE + ".tmp"));
       assertFalse(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(PartitionLogFixture.NOW, "c");
-      flipBit(test, 70); // corrupts a batch before the first mark
+      // Corrupt a batch before the saved starting point, which recovery would notice only if it
+      // scanned the whole segment.
+      flipBit(test, 70);
       test.crash();
       assertEquals(3, test.log.logEndOffset());
     }
@@ -278,7 +282,7 @@ class PartitionLogRecoveryTest {
    * retry would append those records again.
    */
   @Test
-  void recoveryMarkKeepsStateOfProducersWithDeletedRecords() throws Exception {
+  void recoveryFromSavedOffsetKeepsProducersWhoseRecordsWereDeleted() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "a"));
       test.append(PartitionLogFixture.producerBatch(8, 0, 0, false, "b"));
@@ -291,7 +295,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void ignoresRecoveryMarkWrittenBeforeTruncation() throws Exception {
+  void ignoresRecoveryStartOffsetSavedBeforeTruncation() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a"), 3);
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "lost"), 3);
@@ -301,8 +305,8 @@ class PartitionLogRecoveryTest {
       test.log.truncateTo(1, PartitionLogFixture.NOW);
       assertFalse(Files.exists(file));
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "b"), 4);
-      // Restore the mark file, to simulate a truncation by Apache Kafka, which leaves that file in
-      // place.
+      // Restore the castellan.mark file, to simulate a truncation by Apache Kafka, which leaves
+      // that file in place.
       Files.write(file, mark);
       test.crash();
       assertEquals(List.of("0:a", "1:b"), test.readAll());
@@ -549,7 +553,8 @@ class PartitionLogRecoveryTest {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "one"), 5);
       test.log.becomeLeader(7);
-      test.log.flush(); // writes the leader epoch checkpoint
+      // The flush writes the leader epoch checkpoint, including the empty epoch 7.
+      test.log.flush();
       // The broker loses leadership before any append, and then follows a leader with epoch 6.
       test.log.truncateTo(1, PartitionLogFixture.NOW);
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "two"), 6);

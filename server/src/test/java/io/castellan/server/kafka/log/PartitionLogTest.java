@@ -60,7 +60,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void maxTimestampLookupIncludesDeletedRecordsWhileSegmentExists() throws Exception {
+  void maxTimestampLookupCanReturnRecordBelowLogStartOffset() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(3000, "a");
       test.appendValues(1000, "b");
@@ -152,7 +152,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void recentAppendsCountAsCachedAfterRoll() throws Exception {
+  void recentAppendsAreAssumedToBeInPageCacheAfterSegmentRoll() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "16000000")) {
       String large = "x".repeat(900_000);
       for (int i = 0; i < 4; i++) {
@@ -167,7 +167,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void nonBlockingReadReturnsOnlyRecentAppends() throws Exception {
+  void nonBlockingReadSucceedsOnlyForRecentlyAppendedRecords() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "2000000")) {
       test.appendValues(1, "before");
       test.restart();
@@ -183,7 +183,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void viewDetectsLaterTruncation() throws Exception {
+  void logViewDetectsTruncationThatHappensAfterItWasTaken() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "kept");
       LogView before = test.log.view();
@@ -351,7 +351,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void staleViewHandlesDeletedSegments() throws Exception {
+  void oldLogViewHandlesSegmentsDeletedAfterItWasTaken() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(
             root, "segment.bytes", "1000", "index.interval.bytes", "50", "retention.ms", "1")) {
@@ -542,7 +542,9 @@ class PartitionLogTest {
   void newLeaderDetectsHighWatermarkBehindEpochStart() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a", "b"), 1);
-      test.log.updateHighWatermark(1); // a follower's high watermark lags the leader's
+      // Leave the high watermark behind the log end, as on a follower that is about to become
+      // leader.
+      test.log.updateHighWatermark(1);
       test.log.becomeLeader(2);
       assertTrue(test.log.view().isHighWatermarkBehindEpochStart());
       test.log.updateHighWatermark(2);

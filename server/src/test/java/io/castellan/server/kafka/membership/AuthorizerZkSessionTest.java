@@ -56,7 +56,7 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void reloadsAndWatchesAgainAfterSessionExpiry() throws Exception {
+  void reloadsAclsAndRestoresWatchesAfterSessionExpiry() throws Exception {
     writeAcl("missed");
     expireAndAwaitReload();
     assertEquals(Set.of("first", "missed"), protectedTopics());
@@ -67,7 +67,7 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void dropsLastAclIfItWasDeletedBeforeNewSessionStarted() throws Exception {
+  void reloadAfterSessionExpiryNoticesThatOnlyAclWasDeleted() throws Exception {
     delete(path("first"));
     expireAndAwaitReload();
     assertEquals(Set.of(), protectedTopics());
@@ -88,7 +88,7 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void reloadsAfterUnparsableChangeNotification() throws Exception {
+  void reloadsAclsAfterUnparsableChangeNotification() throws Exception {
     writeAcl("later");
     notifyChange("malformed");
     awaitProtected("first", "later");
@@ -99,7 +99,8 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
     zookeeper.expireAllExcept(toolClient.sessionId());
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     while (store.snapshot() == before && System.nanoTime() < deadline) {
-      exists(CHROOT); // A round trip avoids busy spinning.
+      // Make a round trip to ZooKeeper so that this polling loop does not spin.
+      exists(CHROOT);
     }
     assertNotSame(before, store.snapshot(), "the ACLs were not reloaded");
   }

@@ -127,7 +127,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void adoptsPartitionStatesCreatedWithTopic() throws Exception {
+  void controllerKeepsPartitionStateZnodesThatExistWhenTopicAppears() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     String state =
         "{\"controller_epoch\":1,\"leader\":3,\"version\":1,\"leader_epoch\":7,\"isr\":[3]}";
@@ -298,7 +298,8 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
             toolLane,
             copy);
     successor.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
-    // The successor has closed the first broker's session; stop that broker from reconnecting.
+    // The restarted broker has closed the first broker's ZooKeeper session. Stop the first broker
+    // so that it does not reconnect.
     lifecycles.get(0).close();
     successor
         .join(new RecordingStateChangeApplier(), () -> ENDPOINTS, () -> false)

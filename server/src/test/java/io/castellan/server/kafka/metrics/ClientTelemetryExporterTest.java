@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class ClientTelemetryExporterTest {
   @Test
-  void collidingNamesAndLabelsGiveOneTypeLineAndOneSampleEach() {
+  void clientMetricsWhoseSanitizedNamesCollideAreExportedWithoutDuplicates() {
     ClientTelemetryManager telemetry = new ClientTelemetryManager(1 << 20, new ManualClock());
     Uuid client = new Uuid(1, 2);
     subscribe(telemetry, "*");

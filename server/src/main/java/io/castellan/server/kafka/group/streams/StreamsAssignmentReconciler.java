@@ -31,7 +31,7 @@ final class StreamsAssignmentReconciler {
   private boolean hasUnreleasedTasks;
 
   /**
-   * Creates a reconciler for one step.
+   * Creates a reconciler that computes a member's next assignment once.
    *
    * @param target the member's target assignment
    * @param targetEpoch the epoch of the target assignment
@@ -90,7 +90,8 @@ final class StreamsAssignmentReconciler {
       reconcileTask(task, current.assigned().get(task), target.get(task));
     }
     if (ownsAny(owned, revoked)) {
-      // New tasks wait until the revocation completes; a standby to be promoted stays a standby.
+      // The member gets no new tasks until it has revoked the old ones. Until then, a standby task
+      // that is due to become active stays a standby.
       granted.forEach(
           (task, assignment) -> {
             StreamsTaskRoleAndEpoch before = current.assigned().get(task);
@@ -139,7 +140,8 @@ final class StreamsAssignmentReconciler {
       kept.put(
           task,
           StreamsTaskRoleAndEpoch.nonActive(
-              targetRole)); // standby and warm-up roles are interchangeable
+              // A task can switch between standby and warm-up without being revoked first.
+              targetRole));
     } else {
       granted.put(task, StreamsTaskRoleAndEpoch.nonActive(targetRole));
     }
@@ -158,7 +160,10 @@ final class StreamsAssignmentReconciler {
     return true;
   }
 
-  /** Returns whether the member may still own any of the tasks in the role that it must revoke. */
+  /**
+   * Returns whether the member may still hold a task that it must revoke: it reports the task in
+   * its old role, or it did not report its tasks.
+   */
   private static boolean ownsAny(
       @Nullable Map<TaskId, StreamsTaskRole> owned,
       SortedMap<TaskId, StreamsTaskRoleAndEpoch> tasks) {

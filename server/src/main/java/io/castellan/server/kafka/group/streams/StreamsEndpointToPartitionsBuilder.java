@@ -65,7 +65,8 @@ final class StreamsEndpointToPartitionsBuilder {
               configuredTopology.subtopology(task.subtopology());
           if (subtopology != null && (assignment.role() == StreamsTaskRole.ACTIVE) == active) {
             for (String topic : subtopology.inputTopics()) {
-              // An input topic with fewer partitions may have none for this task.
+              // Task N reads partition N of each input topic, but a topic with few partitions may
+              // not have a partition N.
               if (task.partition() < topologyCache.partitionCount(topic)) {
                 byTopic.computeIfAbsent(topic, name -> new ArrayList<>()).add(task.partition());
               }

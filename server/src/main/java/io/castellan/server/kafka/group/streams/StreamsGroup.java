@@ -131,8 +131,8 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   /**
-   * Returns the retention rule. As for consumer groups, retention of an empty group starts when the
-   * last member left.
+   * Returns the rule for expiring the group's committed offsets. As for consumer groups, the
+   * retention period of an empty group starts when its last member left.
    */
   @Override
   public OffsetRetention retention() {

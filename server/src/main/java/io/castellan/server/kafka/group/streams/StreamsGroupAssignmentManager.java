@@ -127,7 +127,8 @@ final class StreamsGroupAssignmentManager {
     tables.targetAssignments.put(memberId, tables.targetOf(oldMemberId));
     tables.currentAssignments.remove(oldMemberId);
     tables.targetAssignments.remove(oldMemberId);
-    // Keep the old id's session running, because a failed write would restore that member.
+    // Do not cancel the session timeout of the old member id: if the log write fails, the rollback
+    // restores that member, and it must still expire.
     timeouts.cancelRebalanceTimeout(oldMemberId);
     transientState.clearOffsets(oldMemberId);
   }
@@ -135,7 +136,8 @@ final class StreamsGroupAssignmentManager {
   /** Called by each operation of a batch whose write failed and was rolled back. */
   void onRollback() {
     timeouts.onRollback();
-    transientState.nextAssignmentMs = 0; // an assignment may have been rolled back too
+    // The rollback may have undone a target assignment, so allow a new one at once.
+    transientState.nextAssignmentMs = 0;
   }
 
   // ---- target assignment ----
@@ -165,7 +167,8 @@ final class StreamsGroupAssignmentManager {
     try {
       configuredTopology = topologyCache.get(topology);
     } catch (StreamsGroupException noLongerValid) {
-      // the topics changed and no longer fit the topology; each heartbeat reports that error
+      // The cluster's topics have changed so that the topology is invalid. Each heartbeat response
+      // reports that error.
       return;
     }
     List<String> tags = options().rackTags();

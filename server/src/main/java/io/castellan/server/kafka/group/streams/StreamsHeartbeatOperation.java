@@ -212,7 +212,8 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
             .reconcile(before, owned);
     group.tables.currentAssignments.put(memberId, after);
     group.timeouts.onReconciled(memberId, before, after, nowMs + member.rebalanceTimeoutMs());
-    // A member whose epoch differs from the stored one has just joined or missed the last response.
+    // Send the tasks if the member is joining, if they changed, or if its epoch differs from the
+    // stored one, which means that it missed the last response.
     boolean sendTasks =
         request.body().memberEpoch() != before.epoch()
             || request.isJoin()

@@ -59,7 +59,7 @@ final class StreamsHeartbeatResponseBuilder {
             request.memberId(),
             assignment.epoch(),
             options.heartbeatIntervalMs(),
-            // the legacy acceptable recovery lag field, which Apache Kafka does not set either
+            // Leave the legacy acceptable recovery lag field unset, as Apache Kafka does.
             0,
             options.taskOffsetIntervalMs(),
             options.acceptableRecoveryLag(),
@@ -69,7 +69,7 @@ final class StreamsHeartbeatResponseBuilder {
             sendTasks ? tasks(StreamsTaskRole.ACTIVE) : null,
             sendTasks ? tasks(StreamsTaskRole.STANDBY) : null,
             sendTasks ? tasks(StreamsTaskRole.WARMUP) : null,
-            false, // topology descriptions are not stored
+            false, // Castellan does not store topology descriptions.
             endpointEpoch,
             endpointEpoch == request.body().endpointInformationEpoch()
                 ? null

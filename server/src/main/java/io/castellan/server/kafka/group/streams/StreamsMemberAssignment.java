@@ -35,7 +35,7 @@ public record StreamsMemberAssignment(
     return Collections.emptySortedMap();
   }
 
-  /** Returns a copy with other epochs. */
+  /** Returns a copy of this assignment with the given member epoch and previous member epoch. */
   StreamsMemberAssignment withEpochs(int newEpoch, int newPreviousEpoch) {
     return new StreamsMemberAssignment(
         newEpoch, newPreviousEpoch, state, assigned, pendingRevocation);

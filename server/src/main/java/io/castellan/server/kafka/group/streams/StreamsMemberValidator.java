@@ -57,8 +57,9 @@ final class StreamsMemberValidator {
   }
 
   /**
-   * Validates a join. An existing member may rejoin, because it was fenced or its join response was
-   * lost. It has given up its tasks and continues with its assignment (KAFKA-19233).
+   * Validates a join request. An existing member may join again after it was fenced or its join
+   * response was lost. Such a member has already given up its tasks, and it keeps the assignment
+   * that the coordinator has for it (KAFKA-19233).
    */
   private ValidatedMember validateJoin(
       String memberId, @Nullable String instanceId, @Nullable String currentMemberId, int maxSize)

@@ -66,8 +66,9 @@ final class StreamsPartitionCountCalculator {
   }
 
   /**
-   * Propagates counts through the topology, largest first, so each subtopology is visited once. A
-   * cycle is resolvable as long as some known count feeds into it.
+   * Propagates partition counts from input topics to the repartition topics downstream. The largest
+   * counts go first, so each subtopology is visited once. A cycle of repartition topics can be
+   * resolved if a topic with a known count feeds into it.
    */
   void propagate() throws StreamsGroupException {
     Map<String, List<Subtopology>> readers = new HashMap<>();
@@ -107,7 +108,8 @@ final class StreamsPartitionCountCalculator {
         for (String sink : reader.repartitionSinkTopics()) {
           if (unresolved.remove(sink)) {
             setRequiredCount(sink, countOrZero(topic));
-            // propagate from this topic before any topic with fewer partitions
+            // Propagate this topic's partition count downstream before that of any topic with fewer
+            // partitions.
             reached.addFirst(sink);
           }
         }

@@ -129,8 +129,8 @@ final class StreamsTaskLoadTracker {
   }
 
   /**
-   * Applies a change to a member's load. Both sets are sorted by load, so the entries are removed
-   * and reinserted.
+   * Runs an action that changes a member's load. The sets of members and of processes are sorted by
+   * load, so the member and its process are removed first and reinserted afterwards.
    */
   private void change(Member member, Runnable change) {
     processes.remove(member.process);
@@ -156,8 +156,8 @@ final class StreamsTaskLoadTracker {
   // ---- tags ----
 
   /**
-   * Returns the least loaded member that could take over the task without reducing its tag
-   * diversity, or null.
+   * Returns the least loaded member that could take over the task without reducing the number of
+   * distinct client tag values (such as zones) among the task's hosts; null if there is none.
    */
   @Nullable Member leastLoadedWithEqualDiversity(Member replaced, TaskId task) {
     return leastLoaded(
@@ -165,8 +165,9 @@ final class StreamsTaskLoadTracker {
   }
 
   /**
-   * Returns the least loaded member that would increase the task's tag diversity the most; null if
-   * none would.
+   * Returns the least loaded of the members that, by taking over the task, would add the most
+   * distinct client tag values (such as zones) to the task's hosts; null if no member would add
+   * any.
    */
   @Nullable Member leastLoadedWithMoreDiversity(Member replaced, TaskId task) {
     if (tagCount == 0) {
@@ -195,9 +196,11 @@ final class StreamsTaskLoadTracker {
   }
 
   /**
-   * Returns how many of the process's tag values no other host of the task has.
+   * Counts the client tags, such as the zone, for which this process has a value that no other
+   * process hosting the task has.
    *
-   * @param replaced the host that the process would replace
+   * @param replaced the process that would give up the task, and is therefore left out of the
+   *     comparison
    */
   private int distinctTagValues(StreamsProcess process, StreamsProcess replaced, TaskId task) {
     int values = 0;

@@ -113,7 +113,10 @@ public final class AlterPartitionReassignmentsHandler
     return new ReassignableTopicResponse(topic.name(), partitions);
   }
 
-  /** Adds the errors of reassignments that were valid but too large to write to ZooKeeper. */
+  /**
+   * Returns the topic's response with an error for each partition whose reassignment was valid but
+   * too large to write to ZooKeeper.
+   */
   private static ReassignableTopicResponse withWriteErrors(
       ActiveControllerApi controller, ReassignableTopicResponse topic) {
     return new ReassignableTopicResponse(

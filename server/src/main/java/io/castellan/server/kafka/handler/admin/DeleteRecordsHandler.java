@@ -99,7 +99,8 @@ public final class DeleteRecordsHandler
         partitions.findLeader(topic, requested.partitionIndex());
     ErrorCode error = found.error();
     if (TopicNames.isInternal(topic) && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-      error = ErrorCode.INVALID_TOPIC_EXCEPTION; // Internal topics hold coordinator state.
+      // Clients may not delete records of internal topics, which hold the coordinators' state.
+      error = ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
     if (found.partition() == null || error != ErrorCode.NONE) {
       results[p] = result(requested, -1, error);

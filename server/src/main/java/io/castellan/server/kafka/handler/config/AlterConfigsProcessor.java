@@ -70,7 +70,10 @@ final class AlterConfigsProcessor {
     ENCRYPTED
   }
 
-  /** The resource being altered: its entity path, its validator and its storage format. */
+  /**
+   * The config resource being altered: its path under {@code /config} in ZooKeeper, its validator,
+   * and whether its passwords are stored encrypted.
+   */
   private record Target(String entity, Validator validator, StorageFormat format) {}
 
   /**
@@ -189,7 +192,8 @@ final class AlterConfigsProcessor {
   private void checkBroker(
       String name, Collection<String> names, Map<String, String> before, Map<String, String> after)
       throws InvalidAdminRequestException {
-    // AlterConfigs also names the unchanged keys, so check only those that differ.
+    // An AlterConfigs request also lists the unchanged keys, so validate only the keys whose values
+    // differ from the stored ones.
     Map<String, String> changed = new TreeMap<>(after);
     changed.entrySet().removeAll(before.entrySet());
     checkDynamic(name, changed.keySet());
@@ -227,8 +231,8 @@ final class AlterConfigsProcessor {
   }
 
   /**
-   * Returns the config layers with one of them replaced: the per-broker layer, or the cluster-wide
-   * default layer if {@code name} is empty.
+   * Returns the broker's config with one of its dynamic sources replaced: the per-broker config, or
+   * the cluster-wide default config if {@code name} is empty.
    */
   private static BrokerConfigLayers withLayer(
       BrokerConfigLayers current, String name, Map<String, String> layer) {

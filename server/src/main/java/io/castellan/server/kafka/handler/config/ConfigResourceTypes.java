@@ -43,17 +43,24 @@ public final class ConfigResourceTypes {
         + ConfigEntityNameSanitizer.sanitize(name);
   }
 
-  /** Returns this broker's current config layers: static, cluster default and per-broker. */
+  /**
+   * Returns this broker's current config from its three sources: the static config, the dynamic
+   * cluster-wide default and the dynamic per-broker config.
+   */
   public static BrokerConfigLayers layers(MetadataCache metadataCache, BrokerConfig config) {
     ClusterImage image = metadataCache.image();
     return BrokerConfigLayers.withoutInvalid(
         config.settings(),
         image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME),
         image.brokerConfig(String.valueOf(metadataCache.brokerId())),
-        problem -> {}); // Invalid values were already logged.
+        // Invalid stored values are skipped silently here, because they have already been logged.
+        problem -> {});
   }
 
-  /** Returns the layers for DescribeConfigs, which also include stored values that are invalid. */
+  /**
+   * Returns the broker's static and dynamic configs as DescribeConfigs reports them, including
+   * stored values that are invalid.
+   */
   static BrokerConfigLayers layersIncludingInvalid(
       MetadataCache metadataCache, BrokerConfigLayers layers) {
     ClusterImage image = metadataCache.image();

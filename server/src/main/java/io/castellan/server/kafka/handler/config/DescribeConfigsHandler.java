@@ -56,7 +56,8 @@ public final class DescribeConfigsHandler
       RequestContext context,
       DescribeConfigs.Request request,
       KafkaResponder<DescribeConfigs.Response> responder) {
-    // A broker has about ten times as many configs as a topic.
+    // When estimating the request's CPU cost, a broker counts as ten topics, because it has about
+    // ten times as many configs.
     long weight =
         request.resources().stream()
             .mapToLong(resource -> resource.resourceType() == ConfigResourceTypes.BROKER ? 10 : 1)
@@ -68,12 +69,16 @@ public final class DescribeConfigsHandler
         () -> responder.send(new DescribeConfigs.Response(0, new LazyResults(context, request))));
   }
 
-  /** Everything that a resource's description depends on, besides the broker config. */
+  /**
+   * The key under which a resource's config description is cached. It holds everything that the
+   * description depends on, except the broker config.
+   */
   private record CacheKey(byte type, boolean named, Map<String, String> config) {}
 
   /**
-   * Computes each result when the encoder reads it. A result is hundreds of times larger than its
-   * request entry, so only one exists at a time, and the response size limit stops the work.
+   * A list of DescribeConfigs results that computes each one only when the response encoder reads
+   * it. A result is hundreds of times larger than its request entry, so only one is held in memory
+   * at a time, and no more are computed once the response exceeds its size limit.
    */
   private final class LazyResults extends AbstractList<Result> {
     private final RequestContext context;

@@ -67,8 +67,8 @@ public final class EntityConfigUpdater {
   }
 
   /**
-   * Applies the change and completes once this broker's image reflects it, so that the client's
-   * next request sees it.
+   * Applies the change and completes once this broker's metadata cache reflects it, so that the
+   * client's next request sees it.
    */
   public void apply(Change change, boolean validateOnly, Consumer<KafkaAdminApiError> done) {
     zkStores

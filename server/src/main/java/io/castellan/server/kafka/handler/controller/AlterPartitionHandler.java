@@ -122,8 +122,8 @@ public final class AlterPartitionHandler
 
   /**
    * Returns the name of the topic with this ID. Falls back to the controller's state, because the
-   * image may lag behind a newly elected controller, and an Apache Kafka leader that gets an
-   * unknown topic error does not retry until its epoch changes.
+   * metadata cache may lag behind a newly elected controller, and an Apache Kafka leader that gets
+   * an unknown topic error does not retry until its epoch changes.
    */
   private @Nullable String topicName(ActiveControllerApi controller, Uuid topicId) {
     TopicImage topic = metadataCache.image().topic(topicId);

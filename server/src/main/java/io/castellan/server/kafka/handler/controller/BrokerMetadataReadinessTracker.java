@@ -45,7 +45,7 @@ final class BrokerMetadataReadinessTracker {
     return done;
   }
 
-  /** Called after an UpdateMetadata request has been applied to the image. */
+  /** Called after an UpdateMetadata request has been applied to this broker's metadata cache. */
   void onMetadataUpdate() {
     if (!metadataReceived) {
       metadataReceived = true;

@@ -66,8 +66,8 @@ public final class LeaderAndIsrHandler
     controlPlane.loadTopicConfigs(
         topics.stream().map(LeaderAndIsr.Request.TopicState::topicName).toList(),
         () -> {
-          // Check again: a newer controller may have stopped these replicas while the configs were
-          // loading.
+          // Check the epochs again, because a newer controller may have stopped these replicas
+          // while the topic configs were loading.
           ErrorCode recheckError =
               controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
           if (recheckError == ErrorCode.NONE) {

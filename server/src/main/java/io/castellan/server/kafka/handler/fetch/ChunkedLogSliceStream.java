@@ -15,21 +15,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a log slice in chunks. For TLS connections each chunk is read into memory, so that only one
- * chunk of a large response is buffered at a time. For backfills the chunks are paced, so that
- * other connections are served in between. Both can apply at once. Owned by the connection's event
- * loop.
+ * Sends a byte range of a log segment in chunks. For TLS connections each chunk is read into
+ * memory, so that only one chunk of a large response is buffered at a time. For consumers that read
+ * old data from disk, the chunks are spread over time, so that other connections are served in
+ * between. Both can apply at once. Owned by the connection's event loop.
  */
 final class ChunkedLogSliceStream implements RecordsPayload, RecordsStream, Streamable {
   private static final Logger log = LoggerFactory.getLogger(ChunkedLogSliceStream.class);
 
   /**
-   * The size of a paced chunk: roughly what sendfile transfers in the time that it takes to serve a
-   * small fetch.
+   * The chunk size for rate-limited sending of old data: roughly what sendfile transfers in the
+   * time that it takes to serve a small fetch.
    */
   private static final int PACED_CHUNK_BYTES = 128 * 1024;
 
-  /** The size of a buffered chunk, which lets one socket write carry several 16 KiB TLS records. */
+  /**
+   * The chunk size when records are read into memory before sending. It lets one socket write carry
+   * several 16 KiB TLS records.
+   */
   private static final int BUFFERED_CHUNK_BYTES = 256 * 1024;
 
   private final LogSegmentSlice slice;

@@ -24,12 +24,13 @@ public final class ColdFetchScheduler implements Executor {
     void schedule(long delayNanos, Runnable task);
   }
 
-  /** How long a tail reader counts as active after it last received records. */
+  /** How long a caught-up consumer counts as active after it last received records. */
   static final long TAIL_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The cap on both the credit and the debt of the token bucket. Capping the credit keeps a late
-   * run of chunks short, and capping the debt keeps a thread pause from being charged to a chunk.
+   * The cap on both the positive and the negative balance of the token bucket of sending time. The
+   * positive cap limits the burst of chunks after the event loop runs late. The negative cap keeps
+   * a thread pause during a send from delaying the following chunks for long.
    */
   static final long MAX_CREDIT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -45,7 +46,8 @@ public final class ColdFetchScheduler implements Executor {
   /**
    * Creates a scheduler for one event loop.
    *
-   * @param percent the share of the loop's time for backfills, 1 to 100; 100 disables throttling
+   * @param percent the share of the loop's time for sending old data from disk, 1 to 100; 100
+   *     disables throttling
    */
   public ColdFetchScheduler(Timer timer, Clock clock, int percent) {
     this.timer = timer;
@@ -55,26 +57,29 @@ public final class ColdFetchScheduler implements Executor {
     this.lastTailReadNanos = lastRefillNanos - TAIL_READER_TIMEOUT_NANOS;
   }
 
-  /** Records that a tail reader was sent recently appended records. */
+  /** Records that a caught-up consumer was sent recently appended records. */
   public void onTailRead() {
     lastTailReadNanos = clock.nanoTime();
   }
 
   /**
-   * Returns true if a tail reader is active on this loop. Otherwise a backfill may send its whole
-   * response at once.
+   * Returns true if a caught-up consumer is active on this event loop. Otherwise a fetch of old
+   * data may send its whole response at once.
    */
   public boolean isThrottling() {
     return percent < 100 && clock.nanoTime() - lastTailReadNanos < TAIL_READER_TIMEOUT_NANOS;
   }
 
-  /** Queues a task that sends one chunk. Tasks run in FIFO order as credit becomes available. */
+  /**
+   * Queues a task that sends one chunk of a response. Tasks run in FIFO order whenever the token
+   * bucket has sending time available.
+   */
   @Override
   public void execute(Runnable chunk) {
     pendingChunks.add(chunk);
     if (!runScheduled) {
       refill();
-      // Credit does not accumulate while the queue is empty.
+      // The token bucket does not accumulate sending time while no chunks are queued.
       creditNanos = Math.min(creditNanos, 0);
       scheduleRun();
     }

@@ -24,8 +24,8 @@ final class ColdFetchSlices implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ColdFetchSlices.class);
 
   /**
-   * Slices up to this size are sent unpaced, because sending them is faster than waiting for the
-   * scheduler.
+   * Reads up to this size are sent at once instead of in rate-limited chunks, because sending them
+   * is faster than waiting for the scheduler.
    */
   private static final int MIN_PACED_BYTES = 16 * 1024;
 
@@ -39,10 +39,11 @@ final class ColdFetchSlices implements AutoCloseable {
   }
 
   /**
-   * Chooses pacing or read-ahead from the event loop's current load. Must be called on that loop.
+   * Decides whether to rate-limit the response or to read ahead, depending on whether caught-up
+   * consumers share the event loop. Must be called on that loop.
    *
-   * @param forFollower whether the fetch is from a follower, which is never paced: durability and
-   *     waiting producers depend on it, and it has its own throttle
+   * @param forFollower whether the fetch is from a follower, which is never rate-limited here:
+   *     durability and waiting producers depend on it, and it has its own throttle
    */
   static ColdFetchSlices create(ColdFetchScheduler scheduler, boolean forFollower) {
     boolean paced = scheduler.isThrottling();
@@ -65,7 +66,8 @@ final class ColdFetchSlices implements AutoCloseable {
       try {
         slice.readAhead();
       } catch (IOException | RuntimeException e) {
-        // The fetch that needs this data will hit the error and report it.
+        // A failed read-ahead can be ignored: the fetch that needs this data will hit the same
+        // error and report it.
         log.debug("Read-ahead failed afterSlice={} reason={}", slice, e.toString());
       }
     }

@@ -62,7 +62,7 @@ final class DelayedFetch {
             params.replica() == null
                 ? (int) Math.min(handler.maxBytes(), maxBytesInQuotaWindow(context))
                 : Integer.MAX_VALUE);
-    // A minimum above the maximum could never be reached.
+    // Cap the fetch's minBytes at its maxBytes, because a larger minimum could never be reached.
     this.minBytes = Math.min(Math.max(request.minBytes(), 0), this.maxBytes);
     this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
   }
@@ -103,8 +103,8 @@ final class DelayedFetch {
   }
 
   /**
-   * Closes the connection after an unexpected error. After a delay or on another thread there is no
-   * caller to catch it, and the connection would hang.
+   * Closes the connection after an unexpected exception. When the fetch resumes after a delay or on
+   * another thread, no caller would catch the exception, and the connection would hang.
    */
   private void fail(FetchReadAttempt attempt, RuntimeException e) {
     log.error("Unexpected error while handling a fetch request=[{}]", context, e);

@@ -36,7 +36,10 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   /** Approximate number of bytes converted at a time. */
   static final int CHUNK_BYTES = 32 * 1024;
 
-  /** Remaining memory budget for buffered first chunks, shared by the whole process. */
+  /**
+   * The memory still available, across the whole process, for holding the first down-converted
+   * chunk of each response until it is sent.
+   */
   private static final AtomicLong bufferBudgetBytes = new AtomicLong(16 << 20);
 
   private static final long NO_OFFSET = -1;
@@ -133,12 +136,17 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     return ErrorCode.NONE;
   }
 
-  /** Returns true if another entry follows. Otherwise the first chunk is the whole response. */
+  /**
+   * Returns true if the log slice has another batch after the first converted chunk. Otherwise that
+   * chunk is all that the partition returns.
+   */
   private static boolean hasMore(LogSliceBatchReader entries) {
     try {
       return entries.next();
     } catch (InvalidRecordException e) {
-      return false; // The error is reported when a client fetches the corrupt batch itself.
+      // Stop before the corrupt batch. The error is reported when a client fetches from that
+      // batch's offset.
+      return false;
     }
   }
 
@@ -192,7 +200,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   public Object transfer(int frameBytes) {
     ByteBuf first = firstChunk;
     if (first == null || first.readableBytes() < size || size > CHUNK_BYTES) {
-      // Stream the slice, so that a large first chunk counts against the budget until it is sent.
+      // Send the records as a stream of chunks, so that a large first chunk counts against the
+      // down-conversion memory budget until it is sent.
       return this;
     }
     clearFirstChunk();
@@ -231,7 +240,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     try {
       if (!finished) {
         convert(new LogSliceBatchReader(slice, position), chunk, remaining);
-        // The first message may exceed the declared size, and is then truncated.
+        // The first converted message may exceed the size announced in the response, and is then
+        // truncated.
         chunk.writerIndex(Math.min(chunk.writerIndex(), remaining));
       }
       if (!chunk.isReadable()) {

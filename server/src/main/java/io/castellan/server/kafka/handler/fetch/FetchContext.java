@@ -40,7 +40,8 @@ public final class FetchContext {
     this.sessions = sessions;
     this.error = error;
     this.session = session;
-    // Copy the flag instead of keeping the request, which a delayed fetch must not retain.
+    // Store only whether the client is a follower, because a delayed fetch must not keep the whole
+    // request in memory.
     this.follower = FetchSessionCache.isFollower(request);
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;
@@ -48,7 +49,8 @@ public final class FetchContext {
   }
 
   /**
-   * Returns the context of a request that continues no session.
+   * Returns the context of a full fetch request, which does not belong to an existing fetch
+   * session.
    *
    * @param epoch {@link FetchSessionCache#INITIAL_EPOCH} if the response may open a session
    */
@@ -62,7 +64,10 @@ public final class FetchContext {
         sessions, ErrorCode.NONE, null, request, usesTopicIds, partitions, epoch);
   }
 
-  /** Returns the context of a request that continues a session, which the caller has claimed. */
+  /**
+   * Returns the context of an incremental fetch request. The caller must hold exclusive access to
+   * its fetch session.
+   */
   static FetchContext incremental(
       FetchSessionCache sessions, Fetch.Request request, FetchSession session) {
     return new FetchContext(
@@ -97,8 +102,8 @@ public final class FetchContext {
   }
 
   /**
-   * Parks caught-up partitions, so that this and later requests skip them until {@link
-   * FetchRequestPartition#wake} is called or the park timeout expires.
+   * Parks partitions on which the follower is caught up: this and later requests of the fetch
+   * session skip them until {@link FetchRequestPartition#wake} is called or a timeout expires.
    *
    * @return false if nothing was parked, because there is no session or a newer request has taken
    *     it over
@@ -113,14 +118,20 @@ public final class FetchContext {
     return true;
   }
 
-  /** Registers a one-shot listener that runs when a parked partition has new records. */
+  /**
+   * Registers a one-shot listener that runs when new records arrive in a partition that the fetch
+   * session is skipping as idle.
+   */
   public void onWakeup(Runnable listener) {
     if (session != null) {
       session.wakeups().listen(listener);
     }
   }
 
-  /** Reloads the partition list to include partitions that have been woken. */
+  /**
+   * Reloads the list of partitions to read from the fetch session, to include idle partitions that
+   * have changed in the meantime.
+   */
   public void refresh() {
     FetchSession claimed = claim();
     if (claimed != null) {
@@ -130,8 +141,8 @@ public final class FetchContext {
   }
 
   /**
-   * Claims the session, which the caller must release promptly. Returns null if there is no session
-   * or another request has taken it over.
+   * Takes exclusive access to the fetch session, which the caller must release promptly. Returns
+   * null if there is no session or another request has taken it over.
    */
   private @Nullable FetchSession claim() {
     if (session == null || !session.claim()) {

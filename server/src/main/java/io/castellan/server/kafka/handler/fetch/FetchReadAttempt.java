@@ -65,15 +65,18 @@ final class FetchReadAttempt {
   private final int minBytes;
 
   /**
-   * Available bytes that exceed their partition's limit, counted only until the fetch's minimum is
-   * reached.
+   * The bytes that are available but not returned because of the per-partition size limit. They
+   * count towards the fetch's minBytes, and counting stops once that is reached.
    */
   private long bytesBeyondLimit;
 
   private boolean mustRespond;
   private boolean readRecentData;
 
-  /** Whether some data came from a segment that is followed by more readable segments. */
+  /**
+   * Whether some records were read from an older segment, so that more are already available in a
+   * later segment.
+   */
   private boolean inOlderSegment;
 
   FetchReadAttempt(
@@ -145,7 +148,8 @@ final class FetchReadAttempt {
       return PartitionFetchResult.redirected(topic, target, partition.view(), preferredReplica);
     }
     boolean readsToLogEnd = isolation == FetchIsolation.LOG_END;
-    // The byte count must be read before the log view; see DelayedFetchTrigger.
+    // Read the partition's byte counter before taking the log snapshot, so that DelayedFetchTrigger
+    // cannot miss an append between the two.
     long bytesBefore = readsToLogEnd ? partition.appendedBytes() : partition.readableBytes();
     LogView view = partition.view();
     if (requested.lastFetchedEpoch() >= 0) {
@@ -160,7 +164,8 @@ final class FetchReadAttempt {
     }
     if (replica != null && replica.isThrottled(partition, role)) {
       replica.recordProgress(partition, role.leaderEpoch(), requested);
-      // Do not watch a throttled partition: only the passage of time lifts the throttle.
+      // Appends to a throttled partition must not wake the delayed fetch, because only the passage
+      // of time lifts the throttle.
       return PartitionFetchResult.of(topic, target, view, null, 0, null);
     }
     DelayedFetchTrigger.Watch watch =
@@ -208,7 +213,7 @@ final class FetchReadAttempt {
     return PartitionFetchResult.of(topic, target, view, null, 0, null);
   }
 
-  /** Returns whether no read was deferred. */
+  /** Returns whether all partitions have been read, with no read deferred to a disk thread. */
   boolean isFullyRead() {
     return deferredReads.isEmpty();
   }
@@ -276,8 +281,9 @@ final class FetchReadAttempt {
   }
 
   /**
-   * Returns the number of available bytes after a slice that was cut short by its limit. They count
-   * towards the minimum, because waiting cannot make this partition's part of the response larger.
+   * Returns the number of available bytes that the partition's size limit cut off. They count
+   * towards the fetch's minBytes, because waiting cannot make this partition's part of the response
+   * larger.
    */
   private int countBytesBeyondLimit(
       LogView view, long offset, LogSegmentSlice slice, boolean mayBlock) {
@@ -318,8 +324,8 @@ final class FetchReadAttempt {
       LogSegmentSlice slice = before.slice();
       LogView view = before.view();
       if (slice != null && view != null) {
-        // Give up ownership first, so that the slice is not released twice if the conversion
-        // throws.
+        // Give up ownership of the log slice before converting it, so that it is not released twice
+        // if the conversion throws.
         results.set(i, before.withoutSlice());
         PartitionFetchResult converted = converter.convert(before, slice, view);
         results.set(i, converted);
@@ -361,14 +367,15 @@ final class FetchReadAttempt {
   }
 
   /**
-   * Returns whether the fetch need not wait for more records. A slice never spans segments, so as
-   * in Apache Kafka old segments are returned one at a time, however small they are.
+   * Returns whether the fetch can complete without waiting for more records: it has reached
+   * minBytes, or it read from an older segment. One read never spans segments, so, as in Apache
+   * Kafka, older segments are returned one at a time, however small they are.
    */
   boolean hasEnoughBytes() {
     return missingBytes() <= 0 || inOlderSegment;
   }
 
-  /** Returns how many more bytes must be appended to reach the fetch's minimum. */
+  /** Returns how many more bytes must be appended to reach the fetch's minBytes. */
   long missingBytes() {
     return minBytes - bytes - bytesBeyondLimit;
   }
@@ -385,7 +392,8 @@ final class FetchReadAttempt {
    */
   List<DelayedFetchTrigger.Watch> watches() {
     if (caughtUp.isEmpty()) {
-      // Only followers have caught-up partitions, so consumers always return here.
+      // Caught-up partitions are tracked only for followers, so a consumer's fetch always returns
+      // here.
       return watches;
     }
     List<FollowerFetchProgressReporter.CaughtUpPartition> upToDate =
@@ -448,7 +456,8 @@ final class FetchReadAttempt {
       discard();
       return FetchHandler.errorResponse(outcome.error(), outcome.sessionId());
     }
-    // This response carries the latest state of the caught-up partitions, so park them.
+    // This response gives the follower the latest offsets of the partitions on which it is caught
+    // up, so its later fetches can skip them until they change.
     park(caughtUp);
     return new Fetch.Response(
         0,

@@ -18,7 +18,10 @@ public final class FetchRequestPartition {
   private long highWatermark = NOT_SENT;
   private long logStartOffset = NOT_SENT;
 
-  /** The wake-up queue of the session; null if the partition is not in a session. */
+  /**
+   * The fetch session's queue of idle partitions that have changed and must be read again; null if
+   * the partition is not in a session.
+   */
   private volatile @Nullable WokenFetchSessionPartitions wakeups;
 
   /** The session's last fetch time when this partition was removed from it. */
@@ -59,7 +62,8 @@ public final class FetchRequestPartition {
   }
 
   /**
-   * Unparks the partition; see {@link FetchContext#park}. Thread-safe.
+   * Makes the fetch session read this partition again after skipping it as idle; see {@link
+   * FetchContext#park}. Thread-safe.
    *
    * @param hasRecords true to complete a delayed fetch now, false if the change can wait for the
    *     next response

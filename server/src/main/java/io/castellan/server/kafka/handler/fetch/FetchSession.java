@@ -42,7 +42,10 @@ final class FetchSession {
   private final AtomicBoolean claimed = new AtomicBoolean();
   private final Map<Key, FetchRequestPartition> partitions = new HashMap<>();
 
-  /** The partitions that are not parked, in read order. */
+  /**
+   * The partitions that the next fetch reads, in read order. Partitions that are skipped as idle
+   * are not included.
+   */
   private final LinkedHashSet<FetchRequestPartition> active = new LinkedHashSet<>();
 
   private final WokenFetchSessionPartitions wakeups = new WokenFetchSessionPartitions();
@@ -160,7 +163,8 @@ final class FetchSession {
   }
 
   /**
-   * Wakes all parked partitions if {@code intervalMs} has passed since they were last all woken.
+   * Makes the next fetch read all partitions, including those skipped as idle, if {@code
+   * intervalMs} has passed since this was last done.
    */
   void wakeAll(long nowMs, long intervalMs) {
     if (nowMs - lastWakeAllMs >= intervalMs) {
@@ -169,7 +173,10 @@ final class FetchSession {
     }
   }
 
-  /** Returns the partitions that are not parked, in read order. */
+  /**
+   * Returns the partitions that the next fetch reads, in read order, leaving out those that are
+   * skipped as idle.
+   */
   List<FetchRequestPartition> activePartitions() {
     wakeups.drain(
         woken -> {
@@ -180,7 +187,7 @@ final class FetchSession {
     return new ArrayList<>(active);
   }
 
-  /** Parks the partitions, so that fetches skip them until they are woken. */
+  /** Marks the partitions as idle, so that fetches skip them until they change. */
   void park(List<FetchRequestPartition> caughtUp) {
     caughtUp.forEach(active::remove);
   }

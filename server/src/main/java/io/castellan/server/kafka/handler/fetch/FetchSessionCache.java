@@ -57,7 +57,8 @@ public final class FetchSessionCache {
    * Creates an empty cache.
    *
    * @param slots the maximum number of sessions
-   * @param maxParkMs the longest time that a partition stays parked; see {@link FetchContext#park}
+   * @param maxParkMs the longest time for which a session skips an idle partition; see {@link
+   *     FetchContext#park}
    */
   public FetchSessionCache(int slots, Clock clock, long maxParkMs) {
     this.slots = slots;
@@ -101,7 +102,7 @@ public final class FetchSessionCache {
     }
     if (hasOversizedTopicName(request)) {
       sessions.remove(session.id(), session);
-      // This error makes the client fall back to full fetch requests.
+      // FETCH_SESSION_ID_NOT_FOUND makes the client fall back to full fetch requests.
       return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     int before = session.size();
@@ -217,7 +218,8 @@ public final class FetchSessionCache {
 
   private boolean makeSpace(boolean follower, int size, int id, long nowMs) {
     if (partitionCount() + size > MAX_PARTITIONS) {
-      // Abandoned sessions must not hold the partition budget forever.
+      // Evict idle sessions, so that abandoned ones do not count against the limit on cached
+      // partitions forever.
       sessions.values().removeIf(session -> nowMs - session.lastUsedMs() > MIN_EVICTION_AGE_MS);
       if (partitionCount() + size > MAX_PARTITIONS) {
         return false;

@@ -84,7 +84,8 @@ final class FollowerFetchProgressReporter {
    * A partition that the follower has fully replicated and that is fully committed, so no producer
    * waits for its next fetch.
    *
-   * @param watch used to wait if the partition cannot be parked
+   * @param watch lets a delayed fetch wait for new records if the fetch session cannot skip the
+   *     partition as idle
    */
   record CaughtUpPartition(
       FetchRequestPartition target,
@@ -124,7 +125,10 @@ final class FollowerFetchProgressReporter {
         && role.isr().contains(brokerId);
   }
 
-  /** Registers the follower to be woken when the partitions change, with one task per lane. */
+  /**
+   * Asks each partition to notify the follower's fetch session when it changes. Partitions on the
+   * same lane are registered in one task.
+   */
   void park(List<CaughtUpPartition> caughtUp) {
     Map<Lane, List<CaughtUpPartition>> byLane = new LinkedHashMap<>();
     for (CaughtUpPartition entry : caughtUp) {
@@ -145,7 +149,8 @@ final class FollowerFetchProgressReporter {
 
   private static void runOnLane(HostedPartitionHandle partition, Runnable task) {
     if (partition.canRunInline()) {
-      // Run inline, because producers with acks=all are waiting for the follower's progress.
+      // Run the task on the calling thread, because producers with acks=all are waiting for the
+      // follower's progress.
       partition.lane().executeInline(task);
     } else {
       partition.lane().execute(task);
@@ -170,7 +175,10 @@ final class FollowerFetchProgressReporter {
     }
   }
 
-  /** Reports the recorded progress to the partitions, with one task per lane. */
+  /**
+   * Reports the follower's recorded fetch offsets to the partitions. Partitions on the same lane
+   * are updated in one task.
+   */
   void report() {
     reported = true;
     unreported.forEach(

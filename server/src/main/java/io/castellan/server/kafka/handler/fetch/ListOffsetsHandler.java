@@ -184,7 +184,8 @@ public final class ListOffsetsHandler
           requested.timestamp() == LATEST
               || (offset.offset() < 0 && requested.timestamp() >= MAX_TIMESTAMP);
       if (atEnd && isolation != FetchIsolation.LOG_END && view.isHighWatermarkBehindEpochStart()) {
-        // Do not return an offset that may go backwards (KIP-207).
+        // A new leader's high watermark may be lower than its predecessor's, so return an error
+        // instead of a latest offset that goes backwards (KIP-207).
         return errorResult(requested, notAvailable(context.version()));
       }
       return new ListOffsets.Response.PartitionResponse(

@@ -180,7 +180,8 @@ record PartitionFetchResult(
     if (aborted != null) {
       return aborted.stream().map(PartitionFetchResult::toAbortedTransaction).toList();
     }
-    // Apache Kafka also sends an empty list only for these errors.
+    // Like Apache Kafka, send an empty list of aborted transactions for errors that occur before
+    // the log is read, and null otherwise.
     return PRE_READ_ERRORS.contains(error) ? List.of() : null;
   }
 

@@ -6,11 +6,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parked partitions of a fetch session that have been woken. Any thread may add to it; only the
- * thread that has claimed the session drains it.
+ * The queue of a fetch session's partitions that were skipped as idle and have since changed. Any
+ * thread may add to it; only the thread that holds the session drains it.
  *
- * <p>A wake-up between draining and registering a listener is not lost: the listener runs
- * immediately.
+ * <p>If records arrive after the queue is drained but before a listener is registered, the
+ * notification is not lost: the listener runs immediately.
  */
 final class WokenFetchSessionPartitions {
   private final ConcurrentLinkedQueue<FetchRequestPartition> woken = new ConcurrentLinkedQueue<>();
@@ -28,7 +28,7 @@ final class WokenFetchSessionPartitions {
   }
 
   /**
-   * Queues a woken partition.
+   * Queues an idle partition that has changed and must be read again.
    *
    * @param hasRecords whether a delayed fetch should be completed for it
    */
@@ -40,7 +40,7 @@ final class WokenFetchSessionPartitions {
     }
   }
 
-  /** Registers a one-shot listener that runs when a woken partition has records. */
+  /** Registers a one-shot listener that runs when a queued partition has new records. */
   void listen(Runnable onRecords) {
     listener.set(onRecords);
     if (recordsAvailable) {
@@ -56,7 +56,8 @@ final class WokenFetchSessionPartitions {
   }
 
   void drain(Consumer<FetchRequestPartition> consumer) {
-    // Clear the flag before draining, so that a concurrent wake-up sets it again.
+    // Clear recordsAvailable before draining the queue, so that a partition added concurrently sets
+    // it again.
     recordsAvailable = false;
     FetchRequestPartition next;
     while ((next = woken.poll()) != null) {

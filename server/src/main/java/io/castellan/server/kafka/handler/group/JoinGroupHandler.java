@@ -82,11 +82,12 @@ public final class JoinGroupHandler
             responder.send(
                 encode(ClassicJoinGroupResult.forError(error, request.memberId()), version));
     if (request.groupInstanceId() == null) {
-      // A dynamic member's join is submitted as a short task, since it usually only waits for the
-      // other members.
+      // A dynamic member's join usually just waits for the other members, so it is cheap enough to
+      // run on the calling thread if the coordinator's lane is idle.
       groups.submitBrief(request.groupId(), task, onError);
     } else {
-      // A static member's join is not a short task, since it may write the whole group's metadata.
+      // A static member's join may write the whole group's metadata, so it always runs on the
+      // coordinator lane's own thread.
       groups.submit(request.groupId(), task, onError);
     }
   }

@@ -179,7 +179,10 @@ final class LegacyZkOffsetsHandler {
     return new OffsetFetch.Response.Partition(partition, offset, -1, "", error.code());
   }
 
-  /** Runs a callback after all added operations, and the caller that started them, are done. */
+  /**
+   * Runs a callback once all asynchronous operations have finished. The caller counts as one more
+   * operation, so the callback cannot run while operations are still being added.
+   */
   private static final class Countdown {
     private final AtomicInteger pending = new AtomicInteger(1);
     private final Runnable onComplete;

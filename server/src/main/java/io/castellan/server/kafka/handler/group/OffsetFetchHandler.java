@@ -133,7 +133,8 @@ public final class OffsetFetchHandler
     ClusterImage image = cluster.get();
     AtomicReferenceArray<OffsetFetch.Response.Group> results = new AtomicReferenceArray<>(count);
     AtomicInteger remaining = new AtomicInteger(count);
-    // Duplicate entries of a group share the list of all its offsets, which may be long.
+    // If the request asks several times for all offsets of the same group, the results share one
+    // list, because it may be long.
     Map<String, List<OffsetFetch.Response.Topics>> allOffsets = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
       int resultIndex = i;

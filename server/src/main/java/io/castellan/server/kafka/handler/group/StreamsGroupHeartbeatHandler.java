@@ -107,7 +107,8 @@ public final class StreamsGroupHeartbeatHandler
         unauthorized.add(topic.name());
       }
     }
-    // Read the previous failures before retrying, so that the waiting member learns the cause.
+    // Collect the errors of earlier attempts to create the internal topics before trying again, so
+    // that the response can tell the member why they are missing.
     List<String> failures =
         internalTopics.failures(topicsToCreate.stream().map(ValidatedNewTopic.Spec::name).toList());
     internalTopics.create(topicsToCreate, 2 * outcome.response().heartbeatIntervalMs());

@@ -65,15 +65,16 @@ public final class SyncGroupHandler
     if (assignments.isEmpty()) {
       groups.submitBrief(request.groupId(), task, onError);
     } else {
-      // The group leader's request is not a short task, since it writes and distributes every
-      // member's assignment.
+      // The group leader's request writes and distributes every member's assignment, so it always
+      // runs on the coordinator lane's own thread.
       groups.submit(request.groupId(), task, onError);
     }
   }
 
   /**
-   * Makes the member rejoin while the coordinator is loading, since the join phase is lost. Clients
-   * treat COORDINATOR_LOAD_IN_PROGRESS as fatal for SyncGroup.
+   * Maps COORDINATOR_LOAD_IN_PROGRESS, which clients treat as fatal for SyncGroup, to
+   * REBALANCE_IN_PROGRESS. The member then rejoins, as it must, because a loading coordinator has
+   * lost the state of the join phase.
    */
   private static ErrorCode mapLoadInProgress(ErrorCode rejection) {
     return rejection == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS

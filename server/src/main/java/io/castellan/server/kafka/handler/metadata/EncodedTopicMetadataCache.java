@@ -154,7 +154,9 @@ final class EncodedTopicMetadataCache {
     }
 
     /**
-     * Returns whether the entry matches the image's brokers and has not accumulated deleted topics.
+     * Returns whether this cache entry is still usable: the live brokers are unchanged, and it
+     * holds no more topics than the cluster has, which would mean that deleted topics have piled
+     * up.
      */
     boolean isValidFor(ClusterImage image) {
       return brokers == image.brokers() && encodedTopics.size() <= image.topics().size();

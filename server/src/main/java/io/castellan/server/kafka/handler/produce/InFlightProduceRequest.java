@@ -110,7 +110,8 @@ final class InFlightProduceRequest {
     int topics = request.topicData().size();
     this.topicNames = new @Nullable String[topics];
     this.results = new LogAppendResult[topics][];
-    // Count one extra batch, so that the response is not sent before all appends have started.
+    // Start the count of pending batches at one, so that the response is not sent before all
+    // appends have started.
     int count = 1;
     for (int t = 0; t < topics; t++) {
       results[t] = new LogAppendResult[request.topicData().get(t).partitionData().size()];
@@ -205,7 +206,8 @@ final class InFlightProduceRequest {
   private ErrorCode checkFormat(ByteBuf records) {
     int index = records.readerIndex();
     if (records.readableBytes() <= RecordBatch.MAGIC_OFFSET) {
-      // The records are too short to check here, and the log reports the error.
+      // The records are too short to contain a magic byte. Let them pass, because the log rejects
+      // them on append.
       return ErrorCode.NONE;
     }
     if (records.getByte(index + RecordBatch.MAGIC_OFFSET) < RecordBatch.MAGIC) {

@@ -59,8 +59,8 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
       RequestContext context, Produce.Request request, KafkaResponder<Produce.Response> responder) {
     if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
       onTopicWithoutId.run();
-      // Close the connection, because the producer could not match a response for the zero ID to a
-      // topic.
+      // Close the connection instead of responding, because the producer could not tell which topic
+      // an error for the all-zero topic ID refers to.
       responder.close("the Produce request has a topic without a topic ID");
       return;
     }

@@ -166,7 +166,8 @@ final class DelayedShareFetch {
 
   private void acquire(ShareFetchWaiter waiter) {
     watches.clear();
-    // Rotate the first partition with the session epoch, for fairness among the partitions.
+    // Choose the partition to start with from the session epoch, so that successive fetches serve
+    // the partitions fairly.
     acquireFrom(0, Math.floorMod(request.shareSessionEpoch(), sessionPartitions.size()), waiter);
   }
 
@@ -215,7 +216,8 @@ final class DelayedShareFetch {
   }
 
   /**
-   * Adds a watch for the partition. Its counters are sampled before the log is read; see {@link
+   * Prepares to wake this fetch when the partition gets new records. The partition's byte counter
+   * is sampled before the log is read, so that no append is missed; see {@link
    * DelayedFetchTrigger}.
    */
   private void watch(HostedPartitionHandle partition) {
@@ -237,7 +239,9 @@ final class DelayedShareFetch {
     }
     ShareFetchWaiter waiter = currentWaiter;
     if (waiter == null || waiter.isDone()) {
-      tryComplete(); // The request was woken while the later partitions were being read.
+      // Records may have become available in one partition while the later ones were being read, so
+      // try again.
+      tryComplete();
     } else {
       delay(1, waiter);
     }
@@ -255,8 +259,8 @@ final class DelayedShareFetch {
 
   private void onWoken() {
     if (trigger != null) {
-      // Without a trigger, a pass over the partitions is still running, and that pass checks for
-      // the wake-up when it ends.
+      // Retry only if the fetch is waiting. If trigger is null, the partitions are still being
+      // read, and the wake-up is handled when that finishes.
       stopWaiting();
       tryComplete();
     }
@@ -282,7 +286,8 @@ final class DelayedShareFetch {
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
     topicStats.onFetched(responseBuilder.bytes());
-    // A member over its quota is throttled afterwards, because it has already acquired the records.
+    // A member over its quota still gets this response and is throttled afterwards, because it has
+    // already acquired the records.
     context.recordQuotaUsage(QUOTA_KEY, (double) responseBuilder.bytes());
     responder.send(responseBuilder.response());
   }

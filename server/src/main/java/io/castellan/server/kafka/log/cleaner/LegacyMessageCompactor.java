@@ -52,7 +52,9 @@ final class LegacyMessageCompactor {
 
   private boolean shouldRetain(Record record) {
     if (record.offset() > map.latestOffset()) {
-      return true; // the offset map filled up before reaching this record
+      // Keep the record, because the offset map filled up before this offset and cannot tell
+      // whether it is superseded.
+      return true;
     }
     ByteBuf key = record.key();
     return key != null

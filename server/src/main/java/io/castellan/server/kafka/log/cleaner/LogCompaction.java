@@ -166,7 +166,8 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
     } finally {
       segment.release();
     }
-    // Any offset gap before the next segment holds no records.
+    // There are no records between this segment's last batch and the next segment, so the offset
+    // map covers that range too.
     map.advanceTo(nextBase - 1);
     return true;
   }
@@ -296,8 +297,9 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
   }
 
   /**
-   * Returns the missing-file error if the segment is still part of the log. Otherwise the log
-   * deleted it, and the compaction is just aborted.
+   * Chooses the exception for a missing segment file. If the segment is still part of the log,
+   * returns the original error. Otherwise the log deleted the segment itself, and the returned
+   * exception just aborts the compaction.
    */
   private RuntimeException abortedOrMissing(
       LogSegment segment, SegmentFileMissingException missing) {

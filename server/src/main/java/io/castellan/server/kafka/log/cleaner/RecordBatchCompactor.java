@@ -111,11 +111,14 @@ final class RecordBatchCompactor {
 
   private boolean shouldRetain(Record record, RecordBatch batch) {
     if (record.offset() > map.latestOffset()) {
-      return true; // the offset map filled up before reaching this record
+      // Keep the record, because the offset map filled up before this offset and cannot tell
+      // whether it is superseded.
+      return true;
     }
     ByteBuf key = record.key();
     if (key == null) {
-      return false; // a record without a key predates cleanup.policy=compact
+      // Drop a record without a key, which was written before the topic had cleanup.policy=compact.
+      return false;
     }
     return record.offset() >= map.get(key)
         && (record.valueSize() >= 0 || !isDeleteHorizonReached(batch));

@@ -22,8 +22,9 @@ final class CleanShutdownFile {
   private static final String CONTENT = "{\"version\":0,\"brokerEpoch\":-1}";
 
   /**
-   * Appended to the content if records may have been lost and the controller has not been notified.
-   * Sharing the file makes the two flags atomic, and an Apache Kafka broker removes both together.
+   * Appended to the clean shutdown file if records may have been lost and the controller has not
+   * been notified. With one file, the clean shutdown marker and this data loss flag are written
+   * atomically, and an Apache Kafka broker removes both together.
    */
   private static final String DATA_LOSS_SUFFIX = "\nrecords may be lacking\n";
 

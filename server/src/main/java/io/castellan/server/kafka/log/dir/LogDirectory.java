@@ -187,7 +187,9 @@ public final class LogDirectory implements AutoCloseable {
     boolean marked =
         HostCrashDetector.write(
             path, checkpoints.unopenedLogs().stream().map(this::directoryOf).toList());
-    possibleDataLoss &= !marked; // if the disk is full, the flag stays set for the next startup
+    // If the boot id could not be written, for example on a full disk, the flag stays set for the
+    // next startup.
+    possibleDataLoss &= !marked;
     needsFullRecovery &= !marked;
   }
 
@@ -347,7 +349,8 @@ public final class LogDirectory implements AutoCloseable {
           ownerCheck);
     }
     checkpoints.markUnopened(topicPartition);
-    // A host crash also counts if it was detected by an earlier process that never opened this log.
+    // Also recover this log as after a host crash if an earlier broker process detected the crash
+    // but never opened the log.
     boolean logHostCrashed =
         hostCrashed || (!hadCleanShutdown && HostCrashDetector.hasRebootedSinceLastUse(directory));
     long cleanerOffset = checkpoints.cleanerOffset(topicPartition);

@@ -132,7 +132,8 @@ public final class OffsetCheckpoints {
 
   /**
    * Returns true if the checkpoints may have an entry for this partition. The entry can belong to a
-   * deleted log if the disk was too full to rewrite them at startup. Creating a new log clears it.
+   * deleted log if the disk was too full to rewrite the checkpoints at startup. Creating a new log
+   * for the partition removes the entry.
    */
   public boolean hasEntry(TopicPartition topicPartition) {
     return recoveryPoints.containsKey(topicPartition)
@@ -259,7 +260,8 @@ public final class OffsetCheckpoints {
           e.getMessage());
       SegmentFiles.delete(path.resolve(checkpoint));
     }
-    // A clean shutdown writes an entry for every log to these two checkpoints.
+    // After a clean shutdown, the recovery point and high watermark checkpoints have an entry for
+    // every log.
     boolean listsEveryLog =
         checkpoint.equals(RECOVERY_POINT_CHECKPOINT)
             || checkpoint.equals(HIGH_WATERMARK_CHECKPOINT);
@@ -291,7 +293,8 @@ public final class OffsetCheckpoints {
         file.write(present);
       } catch (StorageException e) {
         if (e.isFull()) {
-          // the stale entries stay in the file, so keep them for hasEntry() to report
+          // The disk is full, so the entries of deleted logs stay in the file. Keep them in memory
+          // too, so that hasEntry() reports them.
           return all;
         }
         throw e;

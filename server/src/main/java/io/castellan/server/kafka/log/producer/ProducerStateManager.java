@@ -65,7 +65,10 @@ public final class ProducerStateManager {
     return producers.values();
   }
 
-  /** Adds a producer loaded from a snapshot or recovery mark. */
+  /**
+   * Adds a producer loaded from a producer snapshot, or from the file that stores the starting
+   * point for crash recovery.
+   */
   public void restore(ProducerStateEntry producer) {
     producers.put(producer.producerId, producer);
     if (producer.txnFirstOffset != ProducerStateEntry.NO_OFFSET) {

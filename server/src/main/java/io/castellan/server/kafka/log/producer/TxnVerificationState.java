@@ -21,7 +21,10 @@ public final class TxnVerificationState {
      */
     int lowestSequence;
 
-    /** One guard per in-flight batch of the producer. */
+    /**
+     * The verification tokens of the producer's batches that await confirmation by the transaction
+     * coordinator, one per batch.
+     */
     final ArrayDeque<VerificationGuard> guards =
         new ArrayDeque<>(ProducerStateEntry.NUM_BATCHES_TO_RETAIN);
 
@@ -108,7 +111,10 @@ public final class TxnVerificationState {
         : rejection;
   }
 
-  /** Removes the guard of a batch that has been accepted into a transaction. */
+  /**
+   * Stops tracking a batch's verification with the transaction coordinator, because the batch has
+   * been accepted into the transaction.
+   */
   public void onBatchAccepted(long producerId, @Nullable VerificationGuard guard) {
     if (guard != null && guard.isVerificationRequired()) {
       PendingVerification entry = pending.get(producerId);
@@ -122,11 +128,12 @@ public final class TxnVerificationState {
   }
 
   /**
-   * Invalidates the producer's pending guards when a marker ends its transaction on this partition.
+   * Cancels the producer's pending verifications when a marker ends its transaction on this
+   * partition.
    *
    * <p>The producer learns that a transaction has ended before the partitions do, so its next
-   * transaction may already be awaiting verification. If markers bump the epoch, that transaction
-   * has the marker's epoch and is kept.
+   * transaction may already be awaiting verification. If markers bump the epoch, that next
+   * transaction has the marker's epoch, and its verifications are kept.
    */
   public void onMarker(RecordBatch marker, AppendOrigin origin) {
     PendingVerification entry = pending.get(marker.producerId());
@@ -138,8 +145,8 @@ public final class TxnVerificationState {
   }
 
   /**
-   * Invalidates all guards on becoming leader, because another leader may have ended any
-   * transaction.
+   * Cancels all pending transaction verifications when this broker becomes leader, because another
+   * leader may have ended any of the transactions.
    */
   public void clear() {
     pending.clear();

@@ -32,8 +32,8 @@ public final class AbortedTxnIndex {
   private volatile Path path;
 
   /**
-   * The array behind {@code entries}, or an empty array until the next append. A slot that readers
-   * can see is never overwritten.
+   * The array behind {@code entries}, or an empty array if the next append must allocate a new one.
+   * An element that readers can see is never overwritten.
    */
   private AbortedTxn[] backingArray = {};
 
@@ -64,7 +64,7 @@ public final class AbortedTxnIndex {
       }
       entries = List.copyOf(loaded);
       backingArray = new AbortedTxn[0];
-      // an empty file is invalid: it is created with its first entry
+      // An empty file is corrupt, because the file is only created when its first entry is written.
       return !bytes.hasRemaining() && !loaded.isEmpty();
     } catch (NoSuchFileException e) {
       return true;
@@ -136,7 +136,8 @@ public final class AbortedTxnIndex {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
       file.force(true);
     } catch (NoSuchFileException e) {
-      return; // the file has since been renamed for deletion
+      // The file has been renamed for deletion in the meantime, so it needs no fsync.
+      return;
     } catch (IOException e) {
       throw StorageException.unrecoverable("fsync", path, e);
     }

@@ -66,7 +66,7 @@ public final class LogSegment {
 
   private boolean sealed;
 
-  /** Whether the file was truncated since the segment was last sealed. */
+  /** Whether the log file was truncated since the segment was last finalized by {@link #seal}. */
   private boolean truncatedSinceSeal;
 
   private long firstTimestamp = -1;
@@ -182,8 +182,9 @@ public final class LogSegment {
   }
 
   /**
-   * Returns true if the offset index was emptied, so that every read would scan the segment. An
-   * empty index is valid only after very few appends, which also leave few time index entries.
+   * Returns true if the offset index has lost its entries, so that every read would scan the whole
+   * segment. An empty offset index is legitimate only for a segment with very few appends, which is
+   * recognized by its small size or nearly empty time index.
    */
   private boolean lacksOffsets() {
     return indexes.offsets().count() == 0
@@ -354,13 +355,14 @@ public final class LogSegment {
   public boolean closeFiles() {
     AppendOnlyFile open = file.get();
     if (open != null && !sealed && isLogMissing()) {
-      // the file was deleted, so its open descriptor holds the only copy of acknowledged records
+      // The file was deleted externally. Keep it open and request a repair, because the open
+      // descriptor holds the only copy of acknowledged records.
       requestRepair();
       return false;
     }
     if ((open != null && !open.isIdle()) || !refCount.tryLockExclusive()) {
-      // The files are in use, unless every reference was released, in which case the last release
-      // closes them.
+      // The files cannot be closed here. Report them as closed only if every reference to the
+      // segment was released, because the last release closes them.
       return refCount.isReleased();
     }
     try {
@@ -402,7 +404,8 @@ public final class LogSegment {
       if (!(e.getCause() instanceof NoSuchFileException)) {
         throw e;
       } else if (!attemptedPath.equals(path)) {
-        return openFile(); // the file was renamed concurrently
+        // Another thread renamed the file while it was being opened, so retry with the new path.
+        return openFile();
       }
       throw new SegmentFileMissingException(attemptedPath);
     }
@@ -462,8 +465,9 @@ public final class LogSegment {
   }
 
   /**
-   * Stages complete batches with assigned offsets and indexes them. The buffer is retained until
-   * {@link #write} puts them in the file, and its indexes are not changed.
+   * Queues complete batches, whose offsets are already assigned, for writing, and adds them to the
+   * segment's indexes. The buffer is retained until {@link #write} puts them in the file, and its
+   * reader and writer indexes are not changed.
    */
   public void stage(
       ByteBuf records, long lastOffset, TimestampOffset largest, int indexIntervalBytes) {
@@ -479,17 +483,17 @@ public final class LogSegment {
     size = position + bytes;
   }
 
-  /** Writes the staged batches with one system call. */
+  /** Writes the queued batches to the log file with one system call. */
   public void write() {
     AppendOnlyFile open = file.get();
-    if (open != null) { // a closed file has no staged batches
+    if (open != null) { // If the file is not open, no batches are queued for writing.
       open.write();
     }
   }
 
   /**
-   * Discards the staged batches and truncates the log file to a position. Must be followed by
-   * {@link #truncateIndexes}.
+   * Discards the batches that are queued for writing and truncates the log file to a position. Must
+   * be followed by {@link #truncateIndexes}.
    */
   public void discardStaged(int position) {
     if (!filesNotCreated) {

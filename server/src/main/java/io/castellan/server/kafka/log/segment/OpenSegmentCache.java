@@ -130,7 +130,8 @@ public final class OpenSegmentCache {
 
   private void evict() {
     evictionScheduled.set(false);
-    // two passes over the segments; the second evicts even recently used ones
+    // Visit each open segment up to twice. The first pass spares recently used segments, and the
+    // second closes them too.
     int maxVisits = 2 * count.get();
     for (int i = 0; i < maxVisits && isOverLimit(); i++) {
       LogSegment segment = opened.poll();

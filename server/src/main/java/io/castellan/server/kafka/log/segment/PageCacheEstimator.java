@@ -36,15 +36,19 @@ public final class PageCacheEstimator {
    */
   private record CachedRange(int from, long until, long atNanos) {}
 
-  /** The start of an append. All records before the position have lower offsets. */
+  /**
+   * The file position and first offset of an append. All records before that position have lower
+   * offsets.
+   */
   private record AppendPosition(int position, long offset) {}
 
   /**
-   * The recent appends, kept as two generations so that they never all expire at once.
+   * The recently appended data, which is assumed to be in the page cache. It is tracked in two
+   * consecutive time windows, so that it never all expires at once.
    *
-   * @param older the start of the previous generation, if it is still recent
-   * @param newer the start of the current generation
-   * @param atNanos the time at which the current generation started
+   * @param older the first append of the previous window, if it is still recent
+   * @param newer the first append of the current window
+   * @param atNanos the time at which the current window started
    */
   private record RecentAppends(AppendPosition older, AppendPosition newer, long atNanos) {}
 
@@ -61,15 +65,18 @@ public final class PageCacheEstimator {
   private static final int RECENT_WRITE_BYTES = 2 << 20;
 
   /**
-   * The probe time per MiB that counts as cached: well above a page cache read, and below any disk
-   * read.
+   * The longest read time per MiB at which data counts as being in the page cache: well above a
+   * page cache read, and below any disk read.
    */
   private static final long CACHED_NANOS_PER_MIB = TimeUnit.MICROSECONDS.toNanos(200);
 
   /** The allowance for system call overhead, which is less than one page read from disk. */
   private static final long CACHED_BASE_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
 
-  /** The number of readers at distant positions that can each have a cached range. */
+  /**
+   * The maximum number of byte ranges remembered as being in the page cache. Consumers that read
+   * different parts of the segment each need one.
+   */
   private static final int MAX_CACHED_RANGES = 8;
 
   private static final CachedRange[] NO_RANGES = {};
@@ -86,7 +93,7 @@ public final class PageCacheEstimator {
 
   private volatile @Nullable RecentAppends recentAppends;
 
-  /** The last lookahead position that was probed and found uncached. */
+  /** The file position at which a test read ahead of a consumer last missed the page cache. */
   private volatile long lastMissPosition = -1;
 
   PageCacheEstimator(LongSupplier nanoTime) {
@@ -97,7 +104,9 @@ public final class PageCacheEstimator {
     try {
       return FileChannel.open(Path.of("/dev/null"), StandardOpenOption.WRITE);
     } catch (IOException e) {
-      return null; // without /dev/null nothing is probed, and reads may block on disk
+      // Without /dev/null the page cache cannot be tested with timed transfers, so reads may block
+      // on disk.
+      return null;
     }
   }
 
@@ -108,8 +117,8 @@ public final class PageCacheEstimator {
     if (last == null
         || position < last.newer.position
         || now - last.atNanos >= ESTIMATE_TTL_NANOS) {
-      // Start a new generation at the first append, and at the first one after a truncation or a
-      // long pause.
+      // Restart the tracking of recently written data at the first append, and at the first one
+      // after a truncation or a long pause.
       AppendPosition first = new AppendPosition(position, offset);
       recentAppends = new RecentAppends(first, first, now);
     } else if (now - last.atNanos >= ESTIMATE_TTL_NANOS / 2) {
@@ -203,9 +212,9 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Returns true if the lookahead position is cached. Kernel readahead makes each next range look
-   * cached to a sequential reader, so only a distant byte is informative. A miss costs a seek and
-   * is therefore remembered.
+   * Returns true if a byte a few MiB ahead of the reader is in the page cache. Kernel readahead
+   * makes the next range always look cached to a sequential reader, so only a distant byte is
+   * informative. A miss costs a disk seek and is therefore remembered.
    */
   private boolean isLookaheadCached(long end, long lookaheadPosition, Probe probe)
       throws IOException {
@@ -220,7 +229,10 @@ public final class PageCacheEstimator {
     return false;
   }
 
-  /** Adds a cached range, replacing the range that it continues or else the oldest one. */
+  /**
+   * Remembers a byte range as being in the page cache. It replaces the range that it continues, or
+   * the oldest range if the list is full.
+   */
   private void addCachedRange(CachedRange newest) {
     List<CachedRange> kept = new ArrayList<>(List.of(newest));
     boolean replaced = false;
@@ -240,7 +252,7 @@ public final class PageCacheEstimator {
     for (long done = 0; done < size; ) {
       long transferred = file.transferTo(position + done, size - done, devNull);
       if (transferred <= 0) {
-        break; // the file was truncated; the sender will detect that
+        break; // The file was truncated. The code that sends the response will detect that.
       }
       done += transferred;
     }

@@ -26,9 +26,9 @@ public final class PostRecoverySegmentCrcCheck {
    * Creates a pending check.
    *
    * @param fromOffset the recovery point
-   * @param endOffset the offset of the recovery mark
+   * @param endOffset the offset from which recovery resumed scanning
    * @param verifiedPosition the position of a batch at or before the recovery point
-   * @param endPosition the position of the recovery mark
+   * @param endPosition the file position of {@code endOffset}
    */
   PostRecoverySegmentCrcCheck(
       LogSegment segment, long fromOffset, long endOffset, int verifiedPosition, int endPosition) {
@@ -59,7 +59,10 @@ public final class PostRecoverySegmentCrcCheck {
     return position < endPosition && !isDone();
   }
 
-  /** Limits the check to a position before the segment is truncated there. */
+  /**
+   * Ends the CRC check at the given file position. Call this before truncating the segment at that
+   * position.
+   */
   void truncateTo(int position) {
     endPosition = Math.min(endPosition, position);
   }
@@ -67,7 +70,8 @@ public final class PostRecoverySegmentCrcCheck {
   /** Verifies the next chunk of batches. May block on disk. */
   public void verifyNextChunk() {
     if (!segment.retain()) {
-      return; // the log is closed, or has dropped the segment
+      // There is nothing to verify, because the log is closed or no longer contains this segment.
+      return;
     }
     int end = endPosition;
     try {
@@ -78,8 +82,8 @@ public final class PostRecoverySegmentCrcCheck {
               SegmentBatchHeaderCursor.threadLocalForRecovery(), start, targetPosition);
     } catch (StorageException e) {
       if (endPosition == end) {
-        // The file was not truncated during the read, so the failure is real. After a truncation,
-        // the next call retries.
+        // The segment was not truncated during the read, so the failure is real. A failure caused
+        // by a truncation is ignored, and the next call retries.
         throw e;
       }
     } finally {

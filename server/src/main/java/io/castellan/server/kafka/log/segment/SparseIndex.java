@@ -174,7 +174,8 @@ public abstract class SparseIndex {
       } else {
         found = from + inBlock;
         if (found < until - 1) {
-          break; // the next entry is past the target
+          // The next entry in this block is already past the target, so the search is complete.
+          break;
         }
         low = until;
       }
@@ -311,7 +312,8 @@ public abstract class SparseIndex {
       return open(StandardOpenOption.READ);
     } catch (NoSuchFileException e) {
       if (!attemptedPath.equals(path)) {
-        return openExisting(); // the file was renamed concurrently
+        // Another thread renamed the file while it was being opened, so retry with the new path.
+        return openExisting();
       }
       throw new SegmentFileMissingException(path);
     }

@@ -22,12 +22,15 @@ public final class BrokerMBeanManager implements AutoCloseable {
   private static final long SERVER_POLL_MS = 200;
 
   /**
-   * How often to pick up changes that are not signalled, such as the first request of an API
-   * version.
+   * How often the MBeans are updated to pick up changes that trigger no update themselves, such as
+   * the first request of an API version.
    */
   private static final long UPDATE_INTERVAL_MS = 1000;
 
-  /** Delay that lets several signalled changes share one update. */
+  /**
+   * How long a requested MBean update is delayed, so that several changes in quick succession share
+   * one update.
+   */
   private static final long UPDATE_DELAY_MS = 20;
 
   /** Adds and removes MBeans to match the current state. */

@@ -166,8 +166,8 @@ public record KafkaCompatibleMBeans(
   }
 
   /**
-   * Adds the idle metrics. Apache Kafka has separate network and request handler threads; here the
-   * event loops are both.
+   * Adds the idle time metrics of the network and request handler threads. Apache Kafka has
+   * separate pools for these; in Castellan both metrics measure the event loops.
    */
   private void addIdleTime(BrokerMBeanManager beans) {
     beans.add(

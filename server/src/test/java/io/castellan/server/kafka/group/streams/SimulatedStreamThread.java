@@ -87,7 +87,7 @@ final class SimulatedStreamThread {
             false);
     boolean responseArrives = simulator.faultsDisabled || simulator.random.nextInt(10) > 0;
     if (!simulator.faultsDisabled && simulator.random.nextInt(20) == 0) {
-      sendFullRequest = true; // the request is lost
+      sendFullRequest = true; // Simulate a lost heartbeat request.
       return;
     }
     awaitingResponse = true;

@@ -201,7 +201,8 @@ class StickyTaskAssignorTest {
   }
 
   /**
-   * Returns the maximum number of active tasks that can stay with their owners within the quotas.
+   * Returns the maximum number of active tasks that can stay with their previous owners in an
+   * evenly balanced assignment.
    */
   private static long maxRetainableTasks(
       Map<String, SortedMap<TaskId, StreamsTaskRole>> before,
@@ -294,7 +295,7 @@ class StickyTaskAssignorTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void reassigningResultMovesNoTasksWhenProcessesHaveTags(long seed) {
+  void assigningAgainWithUnchangedTaggedMembersMovesNoTasks(long seed) {
     Random random = new Random(seed);
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 1 + random.nextInt(12), true));

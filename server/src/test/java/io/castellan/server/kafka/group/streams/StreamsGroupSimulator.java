@@ -69,7 +69,10 @@ final class StreamsGroupSimulator {
     group = newGroup();
   }
 
-  /** A shard handle without a timer; {@link #advanceTime} polls the group instead. */
+  /**
+   * A stub for the group's coordinator shard that schedules no timers; {@link #advanceTime} polls
+   * the group instead.
+   */
   private static final class NoOpShardHandle implements ModernGroup.ShardHandle {
     @Override
     public void rescheduleTimer() {}

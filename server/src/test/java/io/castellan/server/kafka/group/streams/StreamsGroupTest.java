@@ -135,9 +135,10 @@ class StreamsGroupTest {
   // ---- tests ----
 
   @Test
-  void heartbeatInSameBatchAsTemporaryLeaveDoesNotCancelTheLeave() {
+  void staticMemberLeaveTakesEffectWhenBatchedWithItsEarlierHeartbeat() {
     int epoch = send(join("a", "i", 0)).memberEpoch();
-    simulator.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
+    // This join keeps a log write in flight, so the next two requests are batched together.
+    simulator.send(join("b", null, 0), outcome -> {});
     simulator.send(heartbeat("a", "i", epoch, null), outcome -> {});
     send(heartbeat("a", "i", -2, null));
 
@@ -145,10 +146,11 @@ class StreamsGroupTest {
   }
 
   @Test
-  void memberWithHeartbeatQueuedBehindWriteIsNotEvicted() {
+  void memberIsNotEvictedWhileItsHeartbeatWaitsForLogWrite() {
     int epoch = send(join("a", null, 0)).memberEpoch();
     simulator.advanceTime(44_000);
-    simulator.send(join("b", null, 0), outcome -> {}); // keeps a write in flight
+    // This join keeps a log write in flight, so the next heartbeat has to wait.
+    simulator.send(join("b", null, 0), outcome -> {});
     List<StreamsHeartbeatResult> queued = new ArrayList<>();
     simulator.send(heartbeat("a", null, epoch, null), queued::add);
     simulator.advanceTime(2_000);
@@ -289,7 +291,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void doesNotRevokeTasksBeforeMetadataArrives() {
+  void doesNotRevokeTasksWhileBrokerHasNoTopicMetadata() {
     simulator.setTopic("by-word", 2);
     simulator.setTopic("counts", 2);
     send(join("a", null, 0));
@@ -355,15 +357,18 @@ class StreamsGroupTest {
     send(join("a", null, 0));
     int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
-    send(heartbeat("a", null, epoch, null)); // starts the revocation for member a
+    // The response to this heartbeat tells member "a" to revoke tasks.
+    send(heartbeat("a", null, epoch, null));
     simulator.advanceTime(40_000);
     send(heartbeat("a", null, epoch, null));
-    simulator.advanceTime(10_000); // member b has sent no heartbeat for 50 s
+    // Member "b" has now sent no heartbeat for 50 s, which exceeds its session timeout.
+    simulator.advanceTime(10_000);
     simulator.commitAll();
 
     assertEquals(List.of("a"), List.copyOf(simulator.group().tables().members.rows().keySet()));
 
-    simulator.advanceTime(12_000); // member a has not revoked its tasks for 62 s
+    // Member "a" has now failed to revoke its tasks for 62 s, which exceeds its rebalance timeout.
+    simulator.advanceTime(12_000);
     simulator.commitAll();
 
     assertEquals("Empty", simulator.group().stateAsString());
@@ -384,7 +389,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void staticMemberKeepsSessionWhenRejoinWriteFails() {
+  void oldStaticMemberIdStillExpiresWhenRejoinCannotBeWrittenToLog() {
     send(join("a", "one", 0));
     send(heartbeat("a", "one", -2, null));
     simulator.send(join("a2", "one", 0), response -> {});
@@ -400,7 +405,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void groupTombstonesIncludeRecordsOfJoinWhoseAppendTimedOut() {
+  void deletingGroupAlsoDeletesRecordsLeftByTimedOutJoin() {
     simulator.send(join("a", null, 0), response -> {});
     simulator.timeOutNextAppend();
 
@@ -489,7 +494,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void acceptsStaleEpochCommitsOnlyForTasksStillOwned() {
+  void acceptsOffsetCommitWithOldEpochOnlyForTasksMemberStillOwns() {
     send(join("a", null, 0));
     int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
     send(join("b", null, 0));
@@ -504,7 +509,8 @@ class StreamsGroupTest {
     assertTrue(
         older.contains(ErrorCode.NONE) && older.contains(ErrorCode.STALE_MEMBER_EPOCH),
         older::toString);
-    // Older producers treat epoch errors as fatal, so they get ILLEGAL_GENERATION.
+    // Older transactional producers treat STALE_MEMBER_EPOCH as fatal, so their offset commits get
+    // ILLEGAL_GENERATION instead.
     List<ErrorCode> inTransaction = new ArrayList<>();
     for (int partition = 0; partition < 2; partition++) {
       inTransaction.add(

@@ -10,7 +10,10 @@ import java.util.List;
 final class StreamsTopologyFixtures {
   private StreamsTopologyFixtures() {}
 
-  /** Returns a topology that reads "text", repartitions by word and counts. */
+  /**
+   * Returns a word-count topology that reads the topic "text", repartitions the records by word and
+   * counts them.
+   */
   static Request.Topology wordCount(int epoch) {
     return new Request.Topology(
         epoch,

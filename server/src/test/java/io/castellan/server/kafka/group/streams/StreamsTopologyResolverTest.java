@@ -117,7 +117,7 @@ class StreamsTopologyResolverTest {
   }
 
   @Test
-  void repartitionTopicAdoptsCountOfCopartitionedSource() throws StreamsGroupException {
+  void repartitionTopicGetsPartitionCountOfCopartitionedSourceTopic() throws StreamsGroupException {
     Subtopology join =
         subtopology(
             "1",
@@ -145,7 +145,7 @@ class StreamsTopologyResolverTest {
   }
 
   @Test
-  void fixedRepartitionTopicsDeterminePartitionCountOfCopartitionGroupWithoutSourceTopics()
+  void copartitionedRepartitionTopicsAdoptExplicitlyConfiguredPartitionCount()
       throws StreamsGroupException {
     CopartitionGroup all = copartitionGroup(List.of(), List.of((short) 0, (short) 1, (short) 2));
     Map<String, Integer> topics = Map.of("in", 6);

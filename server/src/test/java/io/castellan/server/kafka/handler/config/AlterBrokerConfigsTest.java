@@ -57,7 +57,7 @@ final class AlterBrokerConfigsTest {
   }
 
   @Test
-  void validatesAndStoresConfigsThatCastellanIgnores() throws Exception {
+  void validatesAndStoresApacheKafkaConfigsThatHaveNoEffectInCastellan() throws Exception {
     assertEquals("0 null", alter("num.io.threads", 0, "16"));
     assertEquals(Map.of("num.io.threads", "16"), stored());
     assertEquals("0 null", alter("listener.name.plaintext.num.network.threads", 0, "4"));

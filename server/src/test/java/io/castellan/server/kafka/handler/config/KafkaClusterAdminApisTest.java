@@ -380,7 +380,7 @@ final class KafkaClusterAdminApisTest {
    * loop.
    */
   @Test
-  void describesManyResourcesOnBulkExecutor() throws Exception {
+  void describeConfigsForManyResourcesRunsOffTheEventLoop() throws Exception {
     create(7, topic("t", 1, 1), false);
     var topicResource = new DescribeConfigs.Request.Resource(TOPIC, "t", null);
     for (int count : List.of(10, 1000)) {

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the share of event loop time that backfills get, and their order. */
+/**
+ * Tests how much event loop time the fetches of old data from disk get, and in which order they are
+ * served.
+ */
 class ColdFetchSchedulerTest {
   private static final long CHUNK_NANOS = 30_000;
   private static final long SECOND_NANOS = 1_000_000_000;
@@ -40,7 +43,7 @@ class ColdFetchSchedulerTest {
     due.run();
   }
 
-  /** Starts a backfill that never runs out of chunks. */
+  /** Simulates an endless fetch of old data that always has another chunk to send. */
   private void backfill(String name) {
     scheduler.execute(
         () -> {
@@ -51,7 +54,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void throttlesOnlyWhileTailReaderIsActive() {
+  void throttlesColdFetchesOnlyWhileCaughtUpConsumerIsActive() {
     assertFalse(scheduler.isThrottling());
     scheduler.onTailRead();
     assertTrue(scheduler.isThrottling());
@@ -60,7 +63,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void neverThrottlesWhenShareIs100Percent() {
+  void neverThrottlesWhenColdFetchesMayUseAllEventLoopTime() {
     ColdFetchScheduler unlimited = new ColdFetchScheduler(this::schedule, clock, 100);
     unlimited.onTailRead();
     assertFalse(unlimited.isThrottling());
@@ -68,7 +71,7 @@ class ColdFetchSchedulerTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, 50_000, 1_000_000})
-  void backfillsGetConfiguredShareEvenIfEventLoopRunsLate(long lateNanos) {
+  void coldFetchesGetConfiguredTimeShareEvenIfEventLoopRunsLate(long lateNanos) {
     backfill("a");
     backfill("b");
     while (clock.nanoTime() < SECOND_NANOS) {
@@ -79,7 +82,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void creditDoesNotAccumulateWhileIdle() {
+  void unusedSendingTimeDoesNotAccumulateWhileIdle() {
     clock.advanceNanos(SECOND_NANOS);
     backfill("a");
     runScheduledTask(0);
@@ -87,7 +90,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void eventLoopPauseDoesNotCauseLongBackfillBurstOrStall() {
+  void eventLoopPauseNeitherStallsColdFetchesNorCausesLongBurst() {
     scheduler.execute(() -> clock.advanceNanos(SECOND_NANOS));
     backfill("a");
     runScheduledTask(0);
@@ -98,7 +101,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void failedChunkDoesNotBlockOtherBackfills() {
+  void failureToSendOneChunkDoesNotBlockOtherFetches() {
     scheduler.execute(
         () -> {
           throw new IllegalStateException("test");

@@ -54,7 +54,7 @@ class ColdFetchSlicesTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void sendsWholeSliceAndReadsAheadWhenNoConsumerIsCaughtUp() throws Exception {
+  void sendsRecordsAtOnceAndReadsAheadWhenNoConsumerIsCaughtUp() throws Exception {
     int third = stored.length / 3;
     file.force(false);
     Process evict =
@@ -70,7 +70,7 @@ class ColdFetchSlicesTest {
   }
 
   @Test
-  void sendsWholeSliceToFollowerDespiteCaughtUpConsumers() throws IOException {
+  void sendsRecordsToFollowerUnthrottledEvenWhenConsumersAreCaughtUp() throws IOException {
     scheduler.onTailRead();
     try (ColdFetchSlices backfill = ColdFetchSlices.create(scheduler, true)) {
       parts.add(
@@ -80,14 +80,14 @@ class ColdFetchSlicesTest {
   }
 
   @Test
-  void sendsPacedFileRegionsWhileConsumersAreCaughtUp() throws IOException {
+  void sendsRecordsInThrottledChunksWhileOtherConsumersAreCaughtUp() throws IOException {
     takeAll((RecordsStream) pacedPayload());
     assertTrue(parts.stream().allMatch(FileRegion.class::isInstance));
     assertArrayEquals(stored, sent(), "the chunks keep the file open after the stream is released");
   }
 
   @Test
-  void pacesBufferedChunksForTlsConnections() throws IOException {
+  void throttlesChunksThatAreBufferedForTlsConnections() throws IOException {
     takeAll(((Streamable) pacedPayload()).stream());
     assertTrue(parts.stream().allMatch(ByteBuf.class::isInstance));
     assertArrayEquals(stored, sent());

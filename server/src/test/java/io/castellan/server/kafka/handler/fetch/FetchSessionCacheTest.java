@@ -40,7 +40,7 @@ class FetchSessionCacheTest {
   private final FetchSessionCache sessions = new FetchSessionCache(2, clock, MAX_PARK_MS);
 
   @Test
-  void incrementalResponseIncludesOnlyChangedPartitionsAndMovesThoseWithRecordsLast() {
+  void incrementalFetchReturnsOnlyChangedPartitionsAndRotatesReadOrder() {
     int id = fullFetch(3).sessionId();
     assertTrue(id > 0);
     FetchContext context = open(id, 1, List.of());
@@ -66,7 +66,7 @@ class FetchSessionCacheTest {
   }
 
   @Test
-  void includesPartitionWhileItHasErrorAndOnceAfterRecovery() {
+  void responseIncludesPartitionWhileItHasErrorAndOnceAfterErrorClears() {
     int id = fullFetch(1).sessionId();
     for (int epoch = 1; epoch < 3; epoch++) {
       FetchContext context = open(id, epoch, List.of());
@@ -121,7 +121,7 @@ class FetchSessionCacheTest {
   }
 
   @Test
-  void skipsParkedPartitionsUntilWoken() {
+  void sessionSkipsIdlePartitionsUntilTheyChange() {
     int id = fullFetch(4).sessionId();
     FetchContext context = open(id, 1, List.of());
     List<FetchRequestPartition> all = context.partitions();
@@ -167,7 +167,8 @@ class FetchSessionCacheTest {
     assertEquals(List.of(0, 1), partitions(context));
 
     context.park(all);
-    all.get(0).wake(true); // The partition is woken before a listener is registered.
+    // New records arrive before the listener is registered, and the listener must still be called.
+    all.get(0).wake(true);
     context.onWakeup(calls::incrementAndGet);
     assertEquals(2, calls.get());
   }

@@ -1,4 +1,4 @@
-/** Tests of fetch sessions and backfill scheduling. */
+/** Tests of fetch sessions and of the scheduling of fetches that read old data from disk. */
 @NullMarked
 package io.castellan.server.kafka.handler.fetch;
 

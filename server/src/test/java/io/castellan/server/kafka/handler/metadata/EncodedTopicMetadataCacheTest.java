@@ -80,7 +80,7 @@ final class EncodedTopicMetadataCacheTest {
   }
 
   @Test
-  void sharesOneBufferAndReleasesItWhenReplaced() {
+  void responsesShareOneTopicBufferThatIsReleasedWhenMetadataChanges() {
     change(delta -> IntStream.range(0, TOPICS).forEach(i -> delta.putTopic(topic("t" + i, 20, 1))));
     ByteBuf first = shared();
     ByteBuf second = shared();

@@ -240,8 +240,8 @@ class ShareFetchHandlerTest {
   }
 
   /**
-   * In each row, the last column is the number of records that Apache Kafka 4.4 acquires without
-   * waiting. A batch has 69 bytes.
+   * In each row of test parameters, the last column is the number of records that a ShareFetch to
+   * Apache Kafka 4.4 acquires without waiting. Each record is in its own batch of 69 bytes.
    */
   @ParameterizedTest
   @CsvSource({
@@ -278,7 +278,7 @@ class ShareFetchHandlerTest {
   }
 
   @Test
-  void recordsReleasedDuringAcquisitionPassAreNotAcquiredTwice() throws Exception {
+  void recordReleasedWhileFetchReadsOtherPartitionIsNotAcquiredWithoutBeingSent() throws Exception {
     HostedPartitionHandle first = broker.lead(0, 1);
     HostedPartitionHandle second = broker.lead(1, 1);
     LeaderPartitionsFixture.append(first);
@@ -288,7 +288,8 @@ class ShareFetchHandlerTest {
     request(loop);
     Runnable secondPartitionRead = delayedReads.poll(60, TimeUnit.SECONDS);
 
-    // The first partition had no records for the slow member; the release now wakes its request.
+    // The pending ShareFetch found no records in the first partition. Another member now releases a
+    // record there, which wakes that fetch.
     acknowledge("quick", first, List.of(new AcknowledgementBatch(0, 0, List.of(RELEASE))));
     drain(loop, first);
     secondPartitionRead.run();
@@ -302,12 +303,15 @@ class ShareFetchHandlerTest {
             .map(partition -> partition.acquiredRecords().size())
             .sorted()
             .toList());
-    // The released record is still available, so it was not acquired for the slow member without
-    // being sent.
+    // The released record must still be available. If not, the pending ShareFetch acquired it
+    // without sending it to its member.
     assertEquals(1, fetch("quick", first));
   }
 
-  /** Waits until the lane and the event loop have run the tasks in flight between them. */
+  /**
+   * Waits until the partition's lane and the event loop have run all tasks that they have passed to
+   * each other.
+   */
   private void drain(EventLoop loop, HostedPartitionHandle partition) throws Exception {
     for (int i = 0; i < 4; i++) {
       acknowledge("quick", partition, List.of());

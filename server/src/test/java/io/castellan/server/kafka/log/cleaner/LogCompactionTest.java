@@ -163,7 +163,7 @@ class LogCompactionTest {
   }
 
   @Test
-  void retainsSegmentsOnlyWhileReadingAndAbortsIfOneIsDeleted() throws Exception {
+  void compactionHoldsSegmentsOnlyWhileReadingAndAbortsIfOneIsDeleted() throws Exception {
     try (PartitionLogFixture test = create()) {
       for (int i = 0; i < 10; i++) {
         put(test, "k" + i, "x".repeat(600));

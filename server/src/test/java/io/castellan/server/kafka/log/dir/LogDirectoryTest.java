@@ -83,7 +83,7 @@ class LogDirectoryTest {
    * the next startup, and must still be truncated at the gap when a later startup opens it.
    */
   @Test
-  void logThatFailedToOpenAfterPowerLossGetsPowerLossRecoveryLater() throws Exception {
+  void powerLossIsRememberedForLogThatFailedToOpen() throws Exception {
     Path first = root.resolve(PARTITION.toString()).resolve("00000000000000000000.log");
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);
@@ -298,8 +298,8 @@ class LogDirectoryTest {
   }
 
   /**
-   * The records after the gap are then copied again. Otherwise the source log would be replaced by
-   * a future log with missing records.
+   * A future log is truncated at a gap left by a power loss, so that the records from there on are
+   * copied again. Otherwise the source log would be replaced by a future log with missing records.
    */
   @Test
   void futureLogIsTruncatedAtGapLeftByPowerLoss() throws Exception {

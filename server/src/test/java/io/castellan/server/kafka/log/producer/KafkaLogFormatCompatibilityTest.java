@@ -126,7 +126,8 @@ class KafkaLogFormatCompatibilityTest {
             lastOffsets.stream().filter(last -> last >= fetchOffset).findFirst().orElseThrow(),
             found);
       }
-      // Expect the first record of magic 1, because magic 0 has no timestamps.
+      // The timestamp lookup must find the first record of message format 1, because format 0 has
+      // no timestamps.
       TimestampAndOffset byTime = test.log.view().offsetForTimestamp(1);
       assertNotNull(byTime);
       assertEquals(PartitionLogFixture.NOW + 12, byTime.timestamp());

@@ -55,7 +55,7 @@ class VerificationGuardTest {
    * A producer may start its next transaction before the markers of the previous one are written.
    */
   @Test
-  void epochBumpMarkerDoesNotInvalidateGuardOfNextTransaction() throws Exception {
+  void markerThatBumpsEpochDoesNotCancelVerificationOfNextTransaction() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       append(test, 0, first);
@@ -91,8 +91,8 @@ class VerificationGuardTest {
   }
 
   /**
-   * Checks the order both in a producer's first transaction and in a later transaction that
-   * continues its sequence numbers.
+   * Checks that batches are appended in sequence order, both in a producer's first transaction and
+   * in a later one that continues its sequence numbers.
    */
   @Test
   void inFlightBatchesAreAppendedInSequenceOrder() throws Exception {
@@ -118,7 +118,7 @@ class VerificationGuardTest {
   }
 
   @Test
-  void leaderChangeInvalidatesGuard() throws Exception {
+  void leaderChangeCancelsPendingTransactionVerification() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard guard = new VerificationGuard();
       append(test, 0, guard);

@@ -14,7 +14,7 @@ class AbortedTxnIndexTest {
   @TempDir Path root;
 
   @Test
-  void appendAllocationDoesNotGrowWithIndexSize() {
+  void memoryAllocatedPerAppendDoesNotGrowWithIndexSize() {
     AbortedTxnIndex index = new AbortedTxnIndex(root.resolve("txnindex"));
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long before = threads.getCurrentThreadAllocatedBytes();
@@ -26,7 +26,7 @@ class AbortedTxnIndexTest {
   }
 
   @Test
-  void returnedListIsUnaffectedByLaterChanges() {
+  void snapshotOfAbortedTransactionsIsUnaffectedByLaterIndexChanges() {
     AbortedTxnIndex index = new AbortedTxnIndex(root.resolve("txnindex"));
     index.append(abortAt(1));
     index.append(abortAt(2));

@@ -43,7 +43,7 @@ class CorruptRebuildableLogFilesTest {
         "leader-epoch-checkpoint",
         "castellan.mark"
       })
-  void logIsUnchangedAfterDerivedFileIsRebuilt(String suffix) throws Exception {
+  void rebuildingDamagedAuxiliaryFileRestoresSameLogState(String suffix) throws Exception {
     for (boolean clean : new boolean[] {true, false}) {
       for (String damage : List.of("zeroed", "empty", "garbage", "missing")) {
         try (PartitionLogFixture test =

@@ -30,7 +30,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void rangeUpToLookaheadCountsAsCached() throws IOException {
+  void cacheHitMarksNextFewMegabytesAsCached() throws IOException {
     assertFalse(isCached(0));
     probeAsCached(0);
     assertTrue(isCached(0) && isCached(4));
@@ -52,7 +52,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void lookaheadProbeStaysWithinFile() throws IOException {
+  void pageCacheProbeNeverReadsPastEndOfFile() throws IOException {
     assertEquals(List.of(4L * MIB - 1), seeksOfColdReader(3, 4 * MIB));
   }
 
@@ -77,7 +77,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void keepsSeparateCachedRangeForEachDistantReader() throws IOException {
+  void remembersSeparateCachedRangesForReadersFarApartInFile() throws IOException {
     for (int reader = 0; reader < 8; reader++) {
       probeAsCached(reader * 100);
     }
@@ -87,7 +87,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void sequentialReaderReplacesOnlyItsOwnRange() throws IOException {
+  void sequentialReaderDoesNotEvictCachedRangeOfAnotherReader() throws IOException {
     probeAsCached(1000);
     for (int mib = 0; mib < 50; mib++) {
       probeAsCached(mib);
@@ -106,7 +106,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void idleLogCountsOnlyLatestAppendsAsCached() {
+  void afterIdlePeriodOnlyNewAppendsCountAsCached() {
     estimator.onAppend(0, 0);
     assertTrue(estimator.isLikelyCached(0, 100, 100));
     clock.advanceMs(TTL_MS);
@@ -119,7 +119,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void steadyAppendsCountAsCachedOnlyWhileRecent() {
+  void continuouslyAppendedDataCountsAsCachedOnlyWhileRecent() {
     for (int second = 0; second < 300; second++) {
       estimator.onAppend(second, second);
       assertTrue(

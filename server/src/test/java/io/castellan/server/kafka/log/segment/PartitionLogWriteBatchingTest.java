@@ -19,7 +19,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests appends that are staged individually and written together. */
+/**
+ * Tests appends that are queued one by one ("staged") and then written to the segment file together
+ * ("committed").
+ */
 class PartitionLogWriteBatchingTest {
   private final Path root;
 
@@ -28,7 +31,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void stagedAppendsAreInvisibleUntilCommit() throws Exception {
+  void queuedAppendsAreInvisibleToReadersUntilWritten() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "a");
       LogView before = test.log.view();
@@ -47,7 +50,7 @@ class PartitionLogWriteBatchingTest {
 
   /** The log is truncated into a closed segment while a flush task for that segment is pending. */
   @Test
-  void flushTaskDoesNotWriteStagedAppends() throws Exception {
+  void backgroundFsyncDoesNotWriteQueuedAppends() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "a");
       test.appendValues(1, "b");
@@ -64,7 +67,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void maxTimestampLookupIgnoresStagedAppends() throws Exception {
+  void maxTimestampLookupIgnoresAppendsNotYetWritten() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "a");
       stage(test, PartitionLogFixture.batch(2, "b"));
@@ -79,7 +82,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void crashLosesOnlyUncommittedAppends() throws Exception {
+  void crashLosesOnlyAppendsNotYetWrittenToSegment() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "a");
       stage(test, PartitionLogFixture.batch(1, "b"));
@@ -91,7 +94,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void sequenceCheckIncludesStagedBatches() throws Exception {
+  void producerSequenceCheckIncludesBatchesNotYetWritten() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       assertEquals(
           0, stage(test, PartitionLogFixture.producerBatch(9, 0, 0, false, "a")).firstOffset());
@@ -110,7 +113,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void rollBetweenStagedAppendsLosesNoRecords() throws Exception {
+  void segmentRollBetweenQueuedAppendsLosesNoRecords() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "200")) {
       for (int i = 0; i < 9; i++) {
         assertEquals(i, stage(test, PartitionLogFixture.batch(1, "v" + i)).firstOffset());
@@ -125,7 +128,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void truncateFlushAndCloseCommitStagedAppendsFirst() throws Exception {
+  void truncateFlushAndCloseWriteQueuedAppendsFirst() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       stage(test, PartitionLogFixture.batch(1, "a", "b"));
       stage(test, PartitionLogFixture.batch(1, "c"));
@@ -142,7 +145,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void flushMessagesTriggersFlushOnlyWhenStagedAppendsAreCommitted() throws Exception {
+  void flushMessagesConfigTriggersFsyncOnlyOnceQueuedAppendsAreWritten() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "flush.messages", "1")) {
       stage(test, PartitionLogFixture.batch(1, "a"));
       stage(test, PartitionLogFixture.batch(1, "b"));
@@ -153,7 +156,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void recompressedBatchIsRetainedUntilCommit() throws Exception {
+  void recompressedBatchBufferStaysValidUntilWritten() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "compression.type", "gzip")) {
       stage(test, PartitionLogFixture.batch(Compression.LZ4, 1, "a", "b"));
       stage(test, PartitionLogFixture.batch(Compression.NONE, 1, "c"));
@@ -164,7 +167,7 @@ class PartitionLogWriteBatchingTest {
   }
 
   @Test
-  void releasesStagedBuffersOnCommitOrClose() throws Exception {
+  void releasesBuffersOfQueuedAppendsOnWriteOrClose() throws Exception {
     ByteBuf written = PartitionLogFixture.batch(1, "a");
     ByteBuf abandoned = PartitionLogFixture.batch(1, "b");
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
