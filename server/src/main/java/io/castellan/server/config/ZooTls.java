@@ -24,10 +24,10 @@ public record ZooTls(
     int maxHandshakes,
     TlsSettings clients,
     Quorum quorum) {
-  /** The key prefix for the client ports. */
+  /** The prefix of the TLS config keys for the client ports. */
   static final String CLIENTS = "zookeeper.ssl.";
 
-  /** The key prefix for the quorum, election and AdminServer ports. */
+  /** The prefix of the TLS config keys for the quorum, election and AdminServer ports. */
   static final String QUORUM = "zookeeper.ssl.quorum.";
 
   static final String FIPS_MODE = "zookeeper.fips-mode";
@@ -113,7 +113,7 @@ public record ZooTls(
   }
 
   /**
-   * Reads the TLS keys that have the given prefix.
+   * Reads the TLS config properties whose names start with the given prefix.
    *
    * @param verifyClientHostsByDefault the default for verifying the host names of clients
    */

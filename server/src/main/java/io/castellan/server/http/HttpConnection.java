@@ -53,8 +53,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final String STRICT_TRANSPORT = "max-age=86400; includeSubDomains";
 
   /**
-   * The amount of input decoded at a time outside a body. It holds fewer than the 128 pipelined
-   * requests that the codec allows.
+   * The number of bytes decoded at a time while no request body is being read. It is too small to
+   * hold 128 pipelined requests, which is the HTTP codec's limit.
    */
   private static final int HEAD_CHUNK_BYTES = 512;
 

@@ -41,7 +41,10 @@ public final class HttpRequestContext {
     onEnd = action;
   }
 
-  /** Runs the end action at most once. Called on the event loop. */
+  /**
+   * Runs the action that was registered for the end of this request, at most once. Called on the
+   * event loop.
+   */
   void end() {
     Runnable action = onEnd;
     onEnd = null;

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 class BrokerConfigTest {
   private static final Map<String, String> MINIMAL = Map.of("zookeeper.connect", "localhost:2181");
 
-  /** Keys that must be left unset for the broker to start. */
+  /**
+   * The config properties of unsupported features. The broker refuses to start if one of them is
+   * set.
+   */
   private static final Set<String> UNSUPPORTED_KEYS =
       Set.of(
           "process.roles",
@@ -73,7 +76,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void errorsNameTheFile(@TempDir Path dir) throws Exception {
+  void errorMessagesIncludeConfigFilePath(@TempDir Path dir) throws Exception {
     Path file = dir.resolve("server.properties");
     assertEquals(file + ": no such file", errorMessage(() -> BrokerConfig.load(file, List.of())));
     Files.writeString(file, "zookeeper.connect=a:1\nbroker.id=many\n");
@@ -86,7 +89,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void brokerKeyChangesParsedConfigOnlyIfMarkedAsSupported() {
+  void onlySupportedBrokerPropertiesAffectParsedConfig() {
     Map<String, String> base = new TreeMap<>(MINIMAL);
     base.put("zookeeper.connection.timeout.ms", "5");
     // The other password.encoder keys apply only if a secret is set.
@@ -118,8 +121,8 @@ class BrokerConfigTest {
   }
 
   /**
-   * Returns whether the entries change the config. For group bounds and algorithms, rejecting the
-   * value also counts as an effect.
+   * Returns whether the entries give a parsed config that differs from the baseline. A rejected
+   * value also counts as a change if it is for a group property or an algorithm name.
    */
   private static boolean changesConfig(BrokerConfig baseline, Map<String, String> entries) {
     try {
@@ -249,7 +252,7 @@ class BrokerConfigTest {
    * password but no certificate could not authenticate (KIP-684).
    */
   @Test
-  void saslSslListenerRequestsClientCertificateOnlyWithPrefixedKey() {
+  void saslSslListenerRequestsClientCertificateOnlyIfClientAuthIsSetPerListener() {
     String[] settings = {
       "listeners", "PLAINTEXT://:1,SSL://:2,SASL_SSL://:3",
       "ssl.keystore.location", "/keys",
@@ -301,7 +304,10 @@ class BrokerConfigTest {
         "soon");
   }
 
-  /** As in Apache Kafka, a key left over from a client config must not replace the JAAS file. */
+  /**
+   * As in Apache Kafka, a sasl.jaas.config without a mechanism prefix, such as one copied from a
+   * client config, must not override the JAAS file.
+   */
   @Test
   void ignoresJaasConfigWithoutMechanismPrefix() {
     BrokerConfig config =
@@ -327,8 +333,8 @@ class BrokerConfigTest {
   }
 
   /**
-   * Ignoring a custom policy or principal builder would let clients bypass its restrictions on the
-   * brokers that already run Castellan.
+   * If Castellan silently ignored a custom policy or principal builder class, clients could bypass
+   * the restrictions of that class on every broker that has been migrated to Castellan.
    */
   @Test
   void rejectsCustomPolicyAndPrincipalBuilderClasses() {
@@ -361,7 +367,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void reportsUnknownKeysAndKeysWithoutEffect() {
+  void reportsUnknownAndIneffectiveConfigProperties() {
     KeyReport report =
         with("num.io.threads", "4", "sasl.login.class", "x", "log.dris", "/a").report();
 
@@ -476,7 +482,8 @@ class BrokerConfigTest {
       case "listeners" -> Map.of(key.name(), "PLAINTEXT://:9100");
       case "advertised.listeners" -> Map.of(key.name(), "PLAINTEXT://elsewhere:9092");
       case "listener.security.protocol.map" -> Map.of(key.name(), "PLAINTEXT:PLAINTEXT");
-      // A non-default value for these keys must name an existing listener, so add one.
+      // A non-default value for these inter-broker and control plane properties must name an
+      // existing listener, so add an SSL listener.
       case "security.inter.broker.protocol",
           "inter.broker.listener.name",
           "control.plane.listener.name" ->
@@ -584,7 +591,10 @@ class BrokerConfigTest {
     return values;
   }
 
-  /** Returns the errors for out-of-range share group overrides, which contain the bounds. */
+  /**
+   * Sets each integer share group config too high and returns the error messages, which state the
+   * allowed range.
+   */
   private static List<String> boundsOfShareGroups(Settings broker) {
     return ConfigTable.group().keys().stream()
         .filter(key -> key.name().startsWith("share.") && key.effect() == KeyEffect.OBEYED)

@@ -60,7 +60,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void serverPropertiesVariantsParseLikeCleanFileWithOneWarning() throws IOException {
+  void encodingAndSyntaxVariantsOfServerPropertiesGiveSameConfigAndOneWarning() throws IOException {
     BrokerConfig clean = broker(BROKER.getBytes(UTF_8));
     assertEquals(List.of(), clean.report().warnings());
 
@@ -73,7 +73,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void zooCfgAndDynamicFileVariantsParseLikeCleanFiles() throws IOException {
+  void encodingAndSyntaxVariantsOfZooKeeperConfigFilesGiveSameConfig() throws IOException {
     Path dynamic = dir.resolve("zoo.cfg.dynamic");
     String servers = "server.1=a:1:2;2181\nserver.2=b:1:2:observer;b:2182\n";
     String text =
@@ -94,7 +94,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void warningNamesFileLineAndCause() throws IOException {
+  void syntaxWarningIncludesFileNameLineNumberAndCause() throws IOException {
     String text = "\ufeff" + BROKER.replace("=3", "=3 # ours");
 
     assertEquals(
@@ -134,7 +134,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void freeTextValuesMatchApacheKafka() throws IOException {
+  void passwordsAndOtherFreeTextValuesAreParsedAsInApacheKafka() throws IOException {
     String freeText =
         """
         ssl.keystore.password="pä，ss＝ #word"\u00a0
@@ -165,7 +165,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void superUsersAcceptFullWidthSeparators() throws IOException {
+  void superUsersAcceptsFullWidthUnicodePunctuationAsSeparators() throws IOException {
     BrokerConfig clean = broker((BROKER + "super.users=User:a：b; User:c\n").getBytes(UTF_8));
     BrokerConfig wide = broker((BROKER + "super.users=User：a：b； User：c\n").getBytes(UTF_8));
 
@@ -196,7 +196,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void rejectsAmbiguousDataDirectoryWithLineAndCause() {
+  void ambiguousDataDirectoryValueIsRejectedWithLineNumberAndReason() {
     Map<String, String> causes =
         Map.of(
             "D:\\kafka\\temp", "log.dirs contains a backslash",
@@ -285,7 +285,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void reconfigRewritesEveryZooCfgVariant() throws IOException {
+  void reconfigCanRewriteZooCfgInEverySupportedEncodingAndSyntax() throws IOException {
     Path dynamic = Files.writeString(dir.resolve("zoo #1.dynamic.5"), "server.1=c:1:2;2181\n");
     String text = "server.1=a:1:2\nclientPort=2181\ndataDir=/srv/zk\nserver.2=b:1:2\ntickTime=7\n";
 
@@ -305,7 +305,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void ignoresZeroedProposalFileWithWarning() throws IOException {
+  void ignoresZeroFilledDynamicNextFileWithWarning() throws IOException {
     Path dynamic = Files.writeString(dir.resolve("zoo.cfg.dynamic.5"), "server.1=a:1:2;2181\n");
     Path next = Files.write(dir.resolve("zoo.cfg.dynamic.next"), new byte[40]);
 
@@ -316,7 +316,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void adminServerTextHidesSecrets() throws IOException {
+  void configTextShownByAdminServerHidesPasswords() throws IOException {
     String text = "dataDir=/a\nclientPort=1\nexport ssl.keyStore.password＝sec\\\n  ret2\n";
 
     String redacted = zoo(text.getBytes(UTF_8)).text();
@@ -325,7 +325,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void clientPropertiesUseSameLenientSyntax() throws IOException {
+  void clientPropertiesFileAcceptsByteOrderMarkInlineCommentsAndQuotes() throws IOException {
     String text =
         """
         \ufeffsecurity.protocol=SASL_PLAINTEXT # c
@@ -341,7 +341,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void reportsClientSecurityKeyInWrongCase() throws IOException {
+  void warnsAboutWrongLetterCaseInClientSecurityProperty() throws IOException {
     Path file = Files.writeString(dir.resolve("client"), "acks=all\nSecurity.Protocol=SSL\n");
     List<String> warnings = new ArrayList<>();
 

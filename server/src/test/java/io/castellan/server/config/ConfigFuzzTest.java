@@ -66,7 +66,10 @@ class ConfigFuzzTest implements FuzzTarget {
     return seeds;
   }
 
-  /** Adds a few keys per seed, so that mutations reach the parser of every value. */
+  /**
+   * Adds seed inputs that each set a few config properties to their defaults, so that the fuzzer
+   * reaches the value parser of every property.
+   */
   private static void addDefaults(List<byte[]> seeds, char kind, String base, ConfigTable table) {
     List<String> lines = new ArrayList<>();
     for (ConfigKey key : table.keys()) {
@@ -96,7 +99,8 @@ class ConfigFuzzTest implements FuzzTarget {
 
   @Override
   public long allocationLimitBytes(int inputBytes) {
-    // Each unknown key is compared with every known one, for the "did you mean" hint.
+    // The allocation limit is high because the parser compares each unknown config key with every
+    // known one to produce a "did you mean" hint.
     return (8L << 20) + 32_768L * inputBytes;
   }
 

@@ -15,9 +15,10 @@ class DynamicBrokerConfigKeysTest {
             .filter(key -> key.effect() == KeyEffect.OBEYED && !key.isReadOnly())
             .map(ConfigKey::name)
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect(name))
-            // Some keys take effect only with a listener prefix.
+            // Some config properties take effect only when they have a listener prefix.
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x." + name))
-            // Others take effect only with a listener and mechanism prefix.
+            // Other config properties take effect only when they have both a listener and a SASL
+            // mechanism prefix.
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x.plain." + name))
             .toList();
 

@@ -19,7 +19,7 @@ class EnsembleMembershipConfigTest {
       """;
 
   @Test
-  void textRoundTrips() {
+  void formattingAndParsingPreservesMembershipConfig() {
     Membership membership = Membership.parse(TEXT);
 
     assertEquals(0x10000000aL, membership.version());
@@ -29,7 +29,7 @@ class EnsembleMembershipConfigTest {
   }
 
   @Test
-  void fileTextUsesApacheLineOrder() {
+  void writesLinesInSameOrderAsApacheZooKeeper() {
     assertEquals(
         """
         server.10=b:2888:3888|c:2888:3888:participant;d:2181
@@ -41,7 +41,7 @@ class EnsembleMembershipConfigTest {
   }
 
   @Test
-  void writesGroupsAndWeights() {
+  void writesHierarchicalQuorumGroupsAndWeights() {
     String text =
         """
         server.1=a:1:2:participant

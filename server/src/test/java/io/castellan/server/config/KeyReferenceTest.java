@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Generates the manual's list of configuration keys from the key tables. */
+/**
+ * Generates the manual's list of config properties from their definitions in the {@code .keys}
+ * resource files.
+ */
 class KeyReferenceTest {
   private static final Path PAGE = Path.of("..", "docs", "configuration-keys.md");
   private static final String UPDATE = "castellan.docs.update";
@@ -19,7 +22,7 @@ class KeyReferenceTest {
   private final StringBuilder page = new StringBuilder();
 
   @Test
-  void manualMatchesTheKeyTables() throws IOException {
+  void manualListsSameConfigPropertiesAsTheirDefinitions() throws IOException {
     page.append(
         """
         # Configuration keys

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that an installation with data under the literal reading of its config keeps using that
- * data.
+ * Apache Kafka and ZooKeeper read config values literally, so an inline comment can become part of
+ * a directory name. Checks that Castellan, whose parser is more lenient, keeps using such a
+ * directory if it holds data.
  */
 class LiteralConfigFallbackResolverTest {
   private static final String CONNECT = "zookeeper.connect=a:2181\n";
@@ -26,7 +27,7 @@ class LiteralConfigFallbackResolverTest {
   @TempDir Path dir;
 
   @Test
-  void keepsExistingLogDirsWhoseNamesIncludeComment() throws IOException {
+  void keepsExistingLogDirsWhoseNamesIncludeInlineConfigComment() throws IOException {
     String text = CONNECT + "log.dirs=@/data   # big disk, @/keep\n";
     assertEquals(List.of(dir.resolve("data")), broker(text).logs().dirs());
 
@@ -40,7 +41,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void usesIntendedLogDirsWhenOnlyDirectorySharedByBothReadingsHasData() throws IOException {
+  void stripsInlineCommentFromLogDirsIfCommentedDirectoryHasNoData() throws IOException {
     brokerData("a", 1, "c");
 
     assertEquals(
@@ -49,7 +50,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void keepsFallbackLogDirWhenApacheKafkaIgnoredLogDirsLine() throws IOException {
+  void keepsUsingLogDirPropertyIfApacheKafkaIgnoredMalformedLogDirsLine() throws IOException {
     brokerData("fallback", 1, "c");
 
     for (String hidden : List.of("\ufefflog.dirs=", "export log.dirs=", "log.dirs＝")) {
@@ -61,7 +62,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void ignoresFallbackLogDirOfAnotherBroker() throws IOException {
+  void ignoresLogDirPropertyIfDirectoryBelongsToAnotherBroker() throws IOException {
     brokerData("fallback", 1, "c");
     String hidden = "export log.dirs=@/data\nlog.dir=@/fallback\n";
     List<Path> intended = List.of(dir.resolve("data"));
@@ -97,7 +98,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void offersLiteralChrootOnlyIfItDiffersFromIntendedChroot() throws IOException {
+  void offersFallbackChrootOnlyIfApacheKafkaWouldParseChrootDifferently() throws IOException {
     BrokerConfig config = broker("zookeeper.connect=a:2181/kafka  # our zk\n");
 
     assertEquals("/kafka", config.zooKeeper().chroot());
@@ -108,7 +109,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void chrootInCommentAppliesOnlyIfConnectStringIsUsable() throws IOException {
+  void usesChrootFromInlineCommentOnlyIfUnstrippedConnectStringIsUsable() throws IOException {
     for (String connect :
         List.of("a:2181 # not /old", "a:2181 # was b:2181/old", "a:2181,b:2181 # not /old")) {
       assertNull(broker("zookeeper.connect=" + connect).withLiteralChroot(), connect);
@@ -122,7 +123,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void keepsDataDirCreatedInAsciiLocale() throws IOException {
+  void keepsDataDirWhoseNameWasGarbledByAsciiLocale() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk #数据\n";
     Path created = Files.createDirectories(dir.resolve("zk #??????/version-2"));
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
@@ -134,7 +135,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void keepsDataDirWhoseNameIncludesComment() throws IOException {
+  void keepsDataDirWhoseNameIncludesInlineConfigComment() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk # data\n";
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
 
@@ -145,7 +146,7 @@ class LiteralConfigFallbackResolverTest {
   }
 
   @Test
-  void keepsDataDirThatWasDecodedAsIso88591() throws IOException {
+  void keepsDataDirWhoseUtf8NameWasMisreadAsLatin1() throws IOException {
     assumeTrue("UTF-8".equals(System.getProperty("sun.jnu.encoding")), "needs a UTF-8 locale");
     String text = "clientPort=1\ndataDir=@/数据\n";
     assertEquals(dir.resolve("数据"), zoo(text).disk().dataDir());

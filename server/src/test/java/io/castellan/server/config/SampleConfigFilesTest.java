@@ -18,7 +18,7 @@ class SampleConfigFilesTest {
   @TempDir Path dataDir;
 
   @Test
-  void zooKeeperSamplesEnableAutopurgeAndUseOnlyEffectiveKeys() throws IOException {
+  void zooKeeperSamplesEnableAutopurgeAndSetNoIgnoredProperties() throws IOException {
     Files.writeString(dataDir.resolve("myid"), "1");
     for (Path file : samples(".cfg")) {
       Map<String, String> entries = StrictPropertiesParser.read(file);
@@ -32,7 +32,7 @@ class SampleConfigFilesTest {
   }
 
   @Test
-  void kafkaSamplesUseOnlyEffectiveKeys() throws IOException {
+  void kafkaSamplesSetNoIgnoredProperties() throws IOException {
     for (Path file : samples(".properties")) {
       assertOnlyEffectiveKeys(file, BrokerConfig.load(file, List.of()).report());
     }

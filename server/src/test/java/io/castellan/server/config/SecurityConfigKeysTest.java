@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * Checks that security keys are either enforced or rejected, and that harmless ones do not prevent
- * startup.
+ * Checks that every security-related config property is either enforced or rejected, and that
+ * harmless properties do not prevent startup.
  */
 class SecurityConfigKeysTest {
   private static final String AUTHORIZER =
@@ -50,7 +50,7 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void authorizerKeysOverrideBrokerKeysIndividually() {
+  void authorizerZooKeeperPropertiesOverrideBrokerPropertiesIndividually() {
     BrokerConfig config =
         broker(
             AUTHORIZER,
@@ -111,7 +111,7 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void rejectsSignedTokenKeysWhenOAuthBearerIsEnabled() {
+  void rejectsSignedTokenPropertiesWhenOAuthBearerIsEnabled() {
     for (String prefix :
         List.of("", "listener.name.sasl_ssl.", "listener.name.sasl_ssl.oauthbearer.")) {
       for (String key :

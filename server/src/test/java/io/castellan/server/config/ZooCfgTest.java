@@ -37,7 +37,10 @@ class ZooCfgTest {
           "zookeeper.multiAddress.reachabilityCheckTimeoutMs",
           "zookeeper.electionPortBindRetry");
 
-  /** Entries that enable the features which other keys configure. */
+  /**
+   * The zoo.cfg entries that turn on optional features, without which the other properties of those
+   * features would have no effect.
+   */
   private static final Map<String, String> PREREQUISITES =
       Map.ofEntries(
           Map.entry(
@@ -86,7 +89,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void zooCfgKeyChangesParsedConfigOnlyIfMarkedAsSupported() {
+  void onlySupportedZooCfgPropertiesAffectParsedConfig() {
     ZooCfg before = with(PREREQUISITES);
     List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
@@ -314,7 +317,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void defaultFourLetterWordWhitelistFollowsImitatedRelease() {
+  void defaultFourLetterWordWhitelistMatchesConfiguredZooKeeperRelease() {
     FourLetterWhitelist old = with(Map.of("castellan.4lw.texts", "3.4")).fourLetterWords();
     assertTrue(old.allows("stat"));
     assertFalse(old.allows("wchp"));

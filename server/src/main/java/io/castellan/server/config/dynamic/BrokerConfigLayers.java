@@ -84,8 +84,9 @@ public final class BrokerConfigLayers {
   }
 
   /**
-   * Returns layers with the same effective values whose dynamic layers are as stored, including
-   * invalid values. An operator has to see an invalid value in order to remove it.
+   * Returns a copy with the same effective config, but whose dynamic configs also include the
+   * invalid values stored in ZooKeeper. An operator has to see an invalid value in order to remove
+   * it.
    */
   public BrokerConfigLayers withStoredValues(
       Map<String, String> storedDefault, Map<String, String> storedBroker) {
@@ -125,9 +126,9 @@ public final class BrokerConfigLayers {
   }
 
   /**
-   * Checks that all {@code log.*} values that come from config providers can be resolved. They were
-   * validated earlier and on one broker only, and skipping one would apply a default that could
-   * delete records.
+   * Checks that all {@code log.*} values that come from config providers can be resolved on this
+   * broker. They were validated only when they were set, and only by one broker. Skipping such a
+   * value would apply a default that could delete records.
    *
    * @param stored all entries of one dynamic layer
    * @param overridden keys that a higher layer overrides, which are not checked
@@ -177,10 +178,10 @@ public final class BrokerConfigLayers {
   }
 
   /**
-   * Returns a message about a validation failure that is safe to send to a client. Such messages
-   * quote values, and permission to alter configs does not imply permission to read files, so if
-   * any value comes from a config provider, only those keys are named. Passwords are ignored
-   * because no message contains them.
+   * Returns a validation error message that is safe to send to a client. Error messages quote
+   * config values, which a config provider may have read from a file that the client must not see.
+   * So if any value comes from a provider, the message only lists the provider-backed keys.
+   * Passwords do not count, because no message contains them.
    *
    * @param stored the entries of each dynamic layer
    */

@@ -90,7 +90,8 @@ public record ConfigDescription(
         synonyms.addAll(synonyms(key.inherits().get(0), layers));
       }
       if (entitySource == ConfigSource.GROUP && key.defaultText() != null) {
-        // Group keys have their own defaults, even for inherited values.
+        // A group config reports its own default value, even if it inherits from a broker config
+        // that has a different default.
         String name = key.inherits().isEmpty() ? key.name() : key.inherits().get(0);
         synonyms.removeIf(synonym -> synonym.source() == ConfigSource.DEFAULT);
         synonyms.add(new Synonym(name, displayValue(key, key.defaultText()), ConfigSource.DEFAULT));
@@ -178,7 +179,7 @@ public record ConfigDescription(
         key.meaning());
   }
 
-  /** Describes a key that is set but is not in the broker's key table. */
+  /** Describes a config key that is set but that the broker does not know. */
   private static ConfigDescription describeUnlisted(String name, List<Synonym> synonyms) {
     ConfigKey rate = ReplicationThrottleConfigKeys.find(name);
     return rate == null

@@ -16,7 +16,7 @@ public enum ConfigSource {
   DYNAMIC_DEFAULT(3),
   /** The server.properties file. */
   STATIC_BROKER(4),
-  /** The default from the key table. */
+  /** The built-in default value. */
   DEFAULT(5);
 
   private final int code;

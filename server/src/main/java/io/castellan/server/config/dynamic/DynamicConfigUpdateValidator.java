@@ -24,7 +24,7 @@ public final class DynamicConfigUpdateValidator {
           "remote.log.manager.follower.thread.pool.size",
           "remote.log.reader.threads");
 
-  /** The local retention that means "the same as the total retention". */
+  /** The local retention value which means that the total retention applies. */
   private static final long SAME_AS_TOTAL = -2;
 
   private DynamicConfigUpdateValidator() {}
@@ -44,8 +44,8 @@ public final class DynamicConfigUpdateValidator {
   }
 
   /**
-   * Checks that a thread count at most halves or doubles. A remote log thread count of -1 is
-   * derived from another key, so it has no size to compare.
+   * Checks that an update at most halves or doubles a thread count. A remote log thread count of -1
+   * is not checked, because it means that the count is derived from another config.
    */
   private static void checkThreads(String key, int current, int next) {
     if (next == current || (next == -1 && key.startsWith("remote."))) {

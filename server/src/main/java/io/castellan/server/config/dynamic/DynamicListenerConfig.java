@@ -60,8 +60,8 @@ public final class DynamicListenerConfig {
   }
 
   /**
-   * Returns the entries without the listener address keys, so that those of server.properties
-   * apply.
+   * Returns the dynamic config without the properties that set listener addresses, so that the
+   * addresses in server.properties apply.
    */
   public static Map<String, String> withoutAddresses(Map<String, String> brokerConfig) {
     Map<String, String> others = new TreeMap<>(brokerConfig);
@@ -131,8 +131,9 @@ public final class DynamicListenerConfig {
   }
 
   /**
-   * Only the key stores and limits of an open listener can change. Its other keys may be set for
-   * the next restart, but not together with address changes, which apply immediately.
+   * Rejects changes to the config of a running listener other than its key stores and limits. Such
+   * changes may be stored for the next restart, but not in the same update as an address change,
+   * which applies immediately.
    */
   private static void checkKeys(
       String listener, Map<String, String> before, Map<String, String> after) {

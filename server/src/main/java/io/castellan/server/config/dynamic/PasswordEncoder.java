@@ -159,7 +159,8 @@ record PasswordEncoder(
           parameters);
       String password =
           new String(decrypting.doFinal(bytes(parts, "encryptedPassword")), StandardCharsets.UTF_8);
-      // With the wrong secret, about 1 in 256 decryptions still has valid padding.
+      // Check the length as well, because about 1 in 256 decryptions with the wrong secret still
+      // has valid padding.
       return password.length() == number(parts, "passwordLength") ? password : null;
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       return null;
@@ -200,7 +201,7 @@ record PasswordEncoder(
     return Base64.getEncoder().encodeToString(bytes);
   }
 
-  /** Omits the secret. */
+  /** Returns a description that does not include the secret. */
   @Override
   public String toString() {
     return "PasswordEncoder[keyFactory="

@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 public final class AutoTopicCreationManager {
   private static final Logger log = LoggerFactory.getLogger(AutoTopicCreationManager.class);
 
-  /** Bounds both the creations in flight and the topics whose failure has been logged. */
+  /**
+   * The maximum number of topic creations in flight, and also the maximum number of topics
+   * remembered as having a logged failure.
+   */
   private static final int MAX_TOPICS = 1000;
 
   private final MetadataCache metadataCache;

@@ -42,7 +42,8 @@ public final class CostLimitedRegex {
     }
     try {
       CostLimitedRegex compiled = new CostLimitedRegex(Pattern.compile(regex));
-      // A trial match reports a stack overflow to the client now rather than later.
+      // Run a trial match, so that an expression that overflows the stack is rejected now, while
+      // the error can still be returned to the client.
       compiled.matches("a");
       return compiled.stackOverflowed ? null : compiled;
     } catch (PatternSyntaxException | StackOverflowError e) {
@@ -62,7 +63,10 @@ public final class CostLimitedRegex {
     }
   }
 
-  /** Returns an upper bound on the program size: the length times all repetition counts. */
+  /**
+   * Returns an upper bound on the size of the compiled RE2 program: the expression's length
+   * multiplied by all of its repetition counts.
+   */
   private static long estimateProgramSize(String regex) {
     long size = regex.length();
     java.util.regex.Matcher counts = REPETITION.matcher(regex);

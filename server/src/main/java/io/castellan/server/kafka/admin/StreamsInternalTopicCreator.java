@@ -47,7 +47,9 @@ public final class StreamsInternalTopicCreator {
     for (ValidatedNewTopic.Spec spec : specs) {
       if (partitions > 0
           && partitions + spec.partitions() > KafkaRequestResourceLimits.get().maxNewPartitions()) {
-        return; // The next heartbeat requests the remaining topics.
+        // The limit on new partitions is reached. The application's next heartbeat triggers the
+        // creation of the remaining topics.
+        return;
       }
       if (attempts.putIfAbsent(spec.name(), new Attempt(IN_FLIGHT, "")) != null) {
         continue;

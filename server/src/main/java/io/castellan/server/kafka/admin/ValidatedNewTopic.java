@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record ValidatedNewTopic(
     String name, SortedMap<Integer, List<Integer>> replicas, Map<String, String> config) {
-  /** Selects the broker's default partition count or replication factor (KIP-464). */
+  /**
+   * The sentinel value that requests the broker's default partition count or replication factor
+   * (KIP-464).
+   */
   public static final int DEFAULT = -1;
 
   /**

@@ -130,8 +130,8 @@ final class BrokerListenerManager implements AutoCloseable {
   }
 
   /**
-   * Returns whether a new listener needs this port. It cannot be bound twice, even on another
-   * interface or under another name.
+   * Returns whether a new listener needs this port. A port cannot be bound twice, even on another
+   * interface or under another listener name.
    */
   private static boolean isPortNeeded(
       int port, ListenerSettings updated, Map<Endpoint, KafkaListener> kept) {

@@ -31,7 +31,10 @@ final class CoordinatorHost implements AutoCloseable {
   private final LaneGroup lanes;
   private final Executor loader;
 
-  /** Writes checkpoints and shortens logs. Separate from the loader, which clients wait for. */
+  /**
+   * The lane that writes coordinator checkpoints and shortens the coordinators' logs. It is
+   * separate from the executor that loads shards, because clients wait for loading.
+   */
   private final Lane maintenanceLane;
 
   private final List<CoordinatorCheckpointStore> openCheckpoints = new ArrayList<>();
@@ -54,7 +57,10 @@ final class CoordinatorHost implements AutoCloseable {
     return partitions;
   }
 
-  /** Returns a shard lane for work that belongs to no shard. */
+  /**
+   * Returns one of the lanes that run coordinator shards, for work that is not tied to a particular
+   * shard.
+   */
   Lane anyLane() {
     return lanes.forHash(0);
   }
@@ -96,7 +102,10 @@ final class CoordinatorHost implements AutoCloseable {
     return image == null ? 0 : image.partitions().size();
   }
 
-  /** Aborts long checkpoint reads. The maintenance lane closes the files as its last task. */
+  /**
+   * Aborts any checkpoint reads in progress, and has the maintenance lane close the checkpoint
+   * files as its last task.
+   */
   @Override
   public void close() {
     openCheckpoints.forEach(CoordinatorCheckpointStore::stop);

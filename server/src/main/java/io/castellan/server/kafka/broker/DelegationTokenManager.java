@@ -50,7 +50,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
     this.clock = clock;
   }
 
-  /** Returns the operations that the delegation token requests share. */
+  /** Returns the service that the handlers of the delegation token APIs share. */
   DelegationTokenService operations(MetadataCache metadataCache, ZkStores zkStores) {
     return new DelegationTokenService(settings, hmacs, metadataCache, zkStores, clock);
   }
@@ -109,7 +109,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
     String password = hmacs.password(token);
     return new TokenCredential(
         token.owner().name(),
-        // Cached, because deriving the credential takes milliseconds.
+        // The SCRAM credential of a token is cached, because deriving it takes milliseconds.
         credentials.computeIfAbsent(
             new CredentialKey(tokenId, hash), key -> credential(hash, password)),
         token.expiryMs() - nowMs);

@@ -109,7 +109,8 @@ final class DynamicBrokerConfig {
     Settings config =
         BrokerConfigLayers.withoutInvalid(staticConfig, clusterDefaults, perBroker, onProblem)
             .effective();
-    // Validate the cleaner config here, because subscribers cannot reject it.
+    // Validate the log cleaner config here, because the components that subscribe to config changes
+    // have no way to reject an invalid value.
     CleanerSettings.of(config);
     return config;
   }

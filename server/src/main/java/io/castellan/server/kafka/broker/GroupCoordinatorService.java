@@ -231,7 +231,8 @@ final class GroupCoordinatorService {
         .forEach(
             (name, topic) -> {
               TopicImage current = after.topic(name);
-              // A topic from an older cluster that gets its first ID is still the same topic.
+              // A topic whose ID changes from zero to a real ID was not re-created: it comes from
+              // an older cluster and has just been assigned its first ID.
               if (current == null || !(topic.id().isZero() || topic.id().equals(current.id()))) {
                 deletedTopicIds.add(topic.id());
                 topic
@@ -267,8 +268,8 @@ final class GroupCoordinatorService {
 
   /** Takes a snapshot of all groups that this broker coordinates. */
   void collect(SnapshotCallback callback) {
-    // The shards add to these one after another, each on its own lane, so there is no concurrent
-    // access.
+    // The coordinator shards fill these collections one after another, each on its own lane, so
+    // there is no concurrent access.
     List<GroupLag> offsets = new ArrayList<>();
     List<SharePartitionKey> shareKeys = new ArrayList<>();
     Map<String, Integer> states = new TreeMap<>();

@@ -49,7 +49,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private final PerBrokerClientCache<InterBrokerClient> clients;
   private final PartitionHighWatermarkLookup endOffsets;
 
-  /** Runs the steps that iterate over all committed offsets. */
+  /** Runs the parts of the lag computation that iterate over all committed offsets. */
   private final Executor worker = BlockingTaskThreadPools.cpu();
 
   /**

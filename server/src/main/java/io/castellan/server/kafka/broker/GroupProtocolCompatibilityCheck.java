@@ -82,7 +82,7 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
   /** Live brokers that do not support share groups. */
   private final Set<Integer> withoutShareSupport = new TreeSet<>();
 
-  /** The brokers without share group support that were last logged. */
+  /** The brokers that were named in the last warning about missing share group support. */
   private Set<Integer> loggedWithoutShareSupport = Set.of();
 
   private boolean started;

@@ -19,7 +19,10 @@ final class InterBrokerTransport {
   private final Codecs codecs;
   private final String listener;
 
-  /** Creates the factory; {@code transport} must be secured as {@code listener} requires. */
+  /**
+   * Creates the connection factory. {@code transport} must be configured with the security protocol
+   * of {@code listener}.
+   */
   InterBrokerTransport(NettyTransport transport, Codecs codecs, String listener) {
     this.transport = transport;
     this.codecs = codecs;

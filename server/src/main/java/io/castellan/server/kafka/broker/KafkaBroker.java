@@ -53,8 +53,8 @@ public final class KafkaBroker implements AutoCloseable {
   private static final String SESSION_FILE = ".castellan_session";
 
   /**
-   * How long the possible-data-loss flag stays set after the broker has received its leader and
-   * follower roles.
+   * How long the broker keeps reporting that its logs may have lost records after it has received
+   * its leader and follower roles.
    */
   private static final int DATA_LOSS_FLAG_DELAY_MS = 10_000;
 
@@ -125,8 +125,9 @@ public final class KafkaBroker implements AutoCloseable {
         serving.add(new BrokerNetwork(config, eventLoops, codecs, security, clock));
     listeners = network.listeners();
 
-    // Membership: open the ZooKeeper session, and read the ids and the dynamic config. The
-    // listeners come before log recovery, so that a port in use is reported early.
+    // Cluster membership: open the ZooKeeper session, and read the broker ID, cluster ID and
+    // dynamic config. The dynamic listeners are bound before log recovery, so that a port that is
+    // in use is reported early.
     BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
     ClusterAndBrokerId identity = resolveIdentity(lifecycle, directories);
     BrokerListenerReconfigurer listenerReconfigurer =
@@ -159,7 +160,7 @@ public final class KafkaBroker implements AutoCloseable {
             replicas,
             storage.partitions());
 
-    // Request handlers.
+    // Register the request handlers.
     BrokerMonitoring monitoring = new BrokerMonitoring(config, runtime);
     BrokerTopicStats topicStats = monitoring.topicStats();
     HostedPartitionRegistry partitions = storage.partitions();
@@ -215,7 +216,8 @@ public final class KafkaBroker implements AutoCloseable {
       Function<NettyTransport, ZkEndpoints> zooKeeper,
       BrokerNetwork network,
       LogDirectories directories) {
-    // A separate event loop, so that load from clients cannot cost the broker its session.
+    // The ZooKeeper client gets its own event loop, so that load from Kafka clients cannot make the
+    // broker's session expire.
     ZkEndpoints servers = zooKeeper.apply(runtime.add(NettyTransport.open("zk-client", 1)));
     return runtime.add(
         BrokerLifecycle.connect(
@@ -273,11 +275,12 @@ public final class KafkaBroker implements AutoCloseable {
       throws Exception {
     await(
         lifecycle.join(replicas, network.listeners()::advertised, directories::mayHaveLostRecords));
-    // Only now does the broker have an epoch with which to reject controller requests that were
-    // meant for its previous incarnation.
+    // Accept connections only after registration, because the broker needs its new epoch to reject
+    // controller requests that were meant for its previous incarnation.
     network.accept();
 
-    // The metadata comes from a remote controller, or from this broker's own election.
+    // Wait until a remote controller has sent the cluster metadata, or until this broker has itself
+    // become the controller.
     MetadataCache metadataCache = lifecycle.metadataCache();
     CompletableFuture<Void> elected = new CompletableFuture<>();
     metadataCache.awaitImage(
@@ -294,7 +297,10 @@ public final class KafkaBroker implements AutoCloseable {
                 DATA_LOSS_FLAG_DELAY_MS, () -> clearDataLossFlag(lifecycle, directories)));
   }
 
-  /** Clears the possible-data-loss flag once the controller has acted on it. */
+  /**
+   * Clears the flag which reports that this broker's logs may have lost records, once the
+   * controller has acted on that flag.
+   */
   private static void clearDataLossFlag(BrokerLifecycle lifecycle, LogDirectories directories) {
     if (directories.clearDataLossFlag()) {
       lifecycle.updateRegistration();

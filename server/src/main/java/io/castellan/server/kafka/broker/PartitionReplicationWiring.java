@@ -114,8 +114,9 @@ final class PartitionReplicationWiring implements AutoCloseable {
 
   /**
    * Stops the fetchers and hands leadership to other brokers. If this broker kept fetching, the new
-   * leaders would ask to add it back to the ISR. If that request were lost, as happens when the
-   * controller stops, they could commit nothing for {@code replica.lag.time.max.ms}.
+   * leaders would ask the controller to add it back to the ISR. If that request were lost, as
+   * happens when the controller stops, those leaders could commit no records for {@code
+   * replica.lag.time.max.ms}.
    *
    * @return see {@link BrokerLifecycle#controlledShutdown}
    */

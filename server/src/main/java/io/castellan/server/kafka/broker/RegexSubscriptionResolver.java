@@ -29,7 +29,10 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Maximum time charged for one slice. A longer slice means that the thread was paused. */
+  /**
+   * The most that one time slice counts against the time budget of a search. A slice that takes
+   * longer means that the thread was paused.
+   */
   private static final long MAX_CHARGED_SLICE_NANOS = 10 * SLICE_NANOS;
 
   private final Executor executor;

@@ -36,7 +36,7 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
       Map<String, Map<String, String>> configs, Map<String, Set<String>> throttled) {}
 
   /**
-   * Creates the throttle config of one side.
+   * Creates the config of either the leader or the follower replication throttle.
    *
    * @param side {@code leader} or {@code follower}
    */

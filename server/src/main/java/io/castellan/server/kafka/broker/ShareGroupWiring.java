@@ -168,7 +168,10 @@ final class ShareGroupWiring implements AutoCloseable {
     return store;
   }
 
-  /** See {@link PerBrokerClientCache#retain}. */
+  /**
+   * Closes the connections to brokers that are no longer live; see {@link
+   * PerBrokerClientCache#retain}.
+   */
   void retain(Set<Integer> liveBrokers) {
     stateClients.retain(liveBrokers);
     brokerClients.retain(liveBrokers);

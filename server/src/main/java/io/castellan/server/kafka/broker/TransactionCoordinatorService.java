@@ -75,8 +75,8 @@ final class TransactionCoordinatorService {
   }
 
   /**
-   * Returns whether {@code transaction.version} is finalized, so that all brokers can read the
-   * newer record format.
+   * Returns whether the {@code transaction.version} feature is finalized, which means that all
+   * brokers can read the newer transaction log record format.
    */
   private boolean isTransactionVersionFinalized() {
     return cluster.get().features().levels().containsKey(ClusterFeatures.TRANSACTION_VERSION);

@@ -169,7 +169,7 @@ public final class ActiveControllerApi {
     return controller().replicaCount(partition) != target.size();
   }
 
-  /** Runs an action once none of these partitions has a write in flight. */
+  /** Runs an action once none of these partitions has a ZooKeeper write in flight. */
   public void whenWritesComplete(List<TopicPartition> partitions, Runnable action) {
     driver
         .waiters()

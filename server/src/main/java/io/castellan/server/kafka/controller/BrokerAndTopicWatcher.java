@@ -129,7 +129,8 @@ final class BrokerAndTopicWatcher {
           topicsBeingRead.removeAll(added);
           log.info("Controller found new topics in ZooKeeper topics={}", added);
           outputHandler.accept(controller.onNewTopics(topics));
-          // Deletion requests for these topics were deferred while they were being read.
+          // Read the topic deletion requests again, because requests for these topics were ignored
+          // while the topics were being read from ZooKeeper.
           refreshDeletions();
           done.run();
         });
@@ -184,8 +185,9 @@ final class BrokerAndTopicWatcher {
   }
 
   /**
-   * Reads topics together with their configs, so that a config is known before its topic is.
-   * Configs are published as soon as they are read, so that they cannot overwrite newer ones.
+   * Reads topics together with their configs, so that a topic's config is known before the topic
+   * becomes visible. Each config is published as soon as it is read, because a delayed one could
+   * overwrite a newer value.
    */
   private void read(
       Set<String> names,

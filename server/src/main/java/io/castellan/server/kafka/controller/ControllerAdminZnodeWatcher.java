@@ -99,10 +99,11 @@ final class ControllerAdminZnodeWatcher {
   }
 
   /**
-   * Reads a znode that exists while a request is pending, and watches it whether or not it exists.
+   * Reads an admin request znode, which exists only while a request is pending, and watches it
+   * whether or not it exists.
    *
-   * @param fallback stands in for an unparsable request, so that its znode is deleted like any
-   *     other and does not block the next one
+   * @param fallback replaces a request that cannot be parsed, so that its znode is deleted like any
+   *     other and does not block the next request
    */
   private <T> void readRequestZnode(
       String path, Function<byte @Nullable [], T> parse, T fallback, Consumer<T> handler) {

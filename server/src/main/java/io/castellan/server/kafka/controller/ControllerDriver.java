@@ -61,8 +61,8 @@ public final class ControllerDriver
   private final RateLimitedPartitionLogger leaderAndIsrErrorLog;
 
   /**
-   * Watch events received during the initial load. They are replayed because a watch fires only
-   * once.
+   * The watch events received during the initial load. They are handled after the load rather than
+   * dropped, because a watch fires only once.
    */
   private final Set<WatchEvent> eventsDuringLoad = new LinkedHashSet<>();
 
@@ -242,7 +242,7 @@ public final class ControllerDriver
       brokerAndTopicWatcher.onEvent(type, path);
       adminZnodeWatcher.onEvent(path);
     } else if (!stopped) {
-      // The initial load may have read this znode before the change.
+      // Handle this event after the initial load, which may have read the znode before it changed.
       eventsDuringLoad.add(new WatchEvent(type, path));
     }
   }
@@ -256,8 +256,8 @@ public final class ControllerDriver
   }
 
   /**
-   * Passes the written states to the state machine in one batch, because each call rebuilds the
-   * images of whole topics.
+   * Reports the partition states that were written to ZooKeeper to the state machine. They are
+   * reported in one batch, because each call rebuilds the metadata of whole topics.
    */
   private void drainWrittenStates() {
     Map<TopicPartition, Integer> versions = writtenVersions;
@@ -317,7 +317,10 @@ public final class ControllerDriver
     brokerAndTopicWatcher.refreshDeletions();
   }
 
-  /** Executes an output of the state machine. */
+  /**
+   * Carries out the ZooKeeper writes, broker requests and metadata changes that the controller
+   * state machine returned.
+   */
   void execute(ControllerOutput output) {
     if (stopped) {
       return;
@@ -385,7 +388,8 @@ public final class ControllerDriver
       TopicPartition partition = update.topicPartition();
       ErrorCode error = errors.getOrDefault(partition, ErrorCode.NONE);
       failed.put(partition, error == ErrorCode.KAFKA_STORAGE_ERROR);
-      // STALE_CONTROLLER_EPOCH only means that a state was resent after a failover.
+      // Do not log STALE_CONTROLLER_EPOCH: here it only means that the broker already had this
+      // partition state, which was resent after a controller failover.
       if (error != ErrorCode.NONE && error != ErrorCode.STALE_CONTROLLER_EPOCH) {
         // Log only a warning if the partition has no leader, because a replica with an empty disk
         // is expected to wait until there is a leader to follow.

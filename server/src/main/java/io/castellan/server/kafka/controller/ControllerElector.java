@@ -111,7 +111,10 @@ public final class ControllerElector {
     resign("the ZooKeeper session expired");
   }
 
-  /** Resigns because a fenced write showed that another controller was elected. */
+  /**
+   * Resigns as controller after a write failed its controller epoch check, which shows that another
+   * controller was elected.
+   */
   public void onFenced() {
     resign("another controller was elected");
     checkController();
@@ -166,7 +169,8 @@ public final class ControllerElector {
           log.debug("Deletion of /controller finished result={}", result.error());
           if (result.error() == KeeperError.BAD_VERSION) {
             deleteControllerZnodeIfOwnedBy(
-                // The epoch znode changed since it was read, possibly by an operator.
+                // Retry the deletion, because /controller_epoch changed after it was read. An
+                // operator may have edited it.
                 session, reason);
           }
         });
@@ -190,7 +194,8 @@ public final class ControllerElector {
     try {
       controller = ControllerZnode.decode(node.data());
     } catch (MalformedKafkaZnodeException e) {
-      // No broker can identify the controller, so force a new election.
+      // The /controller znode cannot be parsed, so no broker knows which one is the controller.
+      // Delete the znode to force a new election.
       deleteControllerZnodeIfOwnedBy(node.stat().ephemeralOwner(), String.valueOf(e.getMessage()));
       return;
     }
@@ -200,7 +205,8 @@ public final class ControllerElector {
       resign("broker " + controller.brokerId() + " holds /controller");
       listener.onOtherControllerElected(controller.brokerId());
     } else if (!elected) {
-      // This broker owns the znode, but the response to its multi was lost.
+      // This broker's session owns /controller, so it won the election but lost the response to the
+      // multi that created the znode.
       znodes.read(
           ControllerEpochZnode.PATH,
           false,
@@ -215,8 +221,8 @@ public final class ControllerElector {
             if (epoch != null && epoch == candidateEpoch) {
               becomeController(epoch, result.get().stat().version());
             } else {
-              // The stored epoch may belong to a controller that was elected later, so force a new
-              // election.
+              // /controller_epoch does not hold the epoch that this broker claimed, and may belong
+              // to a controller that was elected later. Force a new election.
               deleteControllerZnodeIfOwnedBy(
                   znodes.sessionId(),
                   "/controller_epoch is "
@@ -274,7 +280,8 @@ public final class ControllerElector {
     try {
       epoch = ControllerEpochZnode.decode(epochNode.data());
     } catch (MalformedKafkaZnodeException e) {
-      // Do not guess: brokers would reject a controller whose epoch is too low.
+      // The epoch znode cannot be parsed. Do not guess an epoch, because brokers would reject a
+      // controller whose epoch is too low.
       log.error(
           "Cannot elect a controller ({}). Set /controller_epoch to the highest controller_epoch"
               + " found in the partition state znodes under /brokers/topics",
@@ -288,7 +295,8 @@ public final class ControllerElector {
   private void awaitEpochZnodeRepair(int corruptVersion) {
     znodes.exists(
         ControllerEpochZnode.PATH,
-        true, // The watch event leads to checkController().
+        // This sets a watch, so checkController() runs again when the epoch znode changes.
+        true,
         current -> {
           if (current.error() == KeeperError.NO_NODE
               || (current.isOk() && current.get().stat().version() != corruptVersion)) {
@@ -312,7 +320,9 @@ public final class ControllerElector {
           if (result.isOk()) {
             becomeController(epoch, epochVersion + 1);
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
-            checkController(); // Another broker won, or the response to this multi was lost.
+            // Either another broker won the election, or this broker won and the response to its
+            // multi was lost.
+            checkController();
           }
         });
   }

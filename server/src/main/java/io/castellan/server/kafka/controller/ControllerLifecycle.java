@@ -109,8 +109,9 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   }
 
   /**
-   * Returns the writer for one controller epoch. A write from an earlier epoch may be fenced after
-   * this broker was re-elected, which must not make the new controller resign.
+   * Returns the ZooKeeper writer for one controller epoch. A write from an earlier epoch may fail
+   * its epoch check after this broker has been re-elected, and that failure must not make the new
+   * controller resign.
    */
   FencedZkWriter fencedWriter(int epoch, int epochVersion) {
     return new FencedZkWriter(

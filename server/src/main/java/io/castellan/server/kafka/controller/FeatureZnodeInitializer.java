@@ -37,7 +37,9 @@ final class FeatureZnodeInitializer {
             } catch (MalformedKafkaZnodeException e) {
               log.error(
                   "Cannot parse the /feature znode, leaving it unchanged: {}", e.getMessage());
-              done.run(); // Leader election does not depend on this znode.
+              // Continue the controller's startup, because partition leader elections do not depend
+              // on the /feature znode.
+              done.run();
               return;
             }
             byte[] desired =

@@ -103,7 +103,8 @@ public final class LocalBrokerChannel {
     ClusterDelta delta = output.delta();
     PendingUpdate last = pendingUpdates.peekLast();
     if (localStates.isEmpty() && last != null) {
-      // Merging keeps the queue from growing while replicas are slow.
+      // Merge this metadata change into the last queued one, so that the queue does not grow while
+      // the local replicas are slow.
       last.delta.merge(delta);
       return;
     }

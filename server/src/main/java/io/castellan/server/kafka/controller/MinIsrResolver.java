@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves a partition's effective {@code min.insync.replicas} for the controller. Without a topic
- * override, each broker applies its own config, and these differ during a rolling change. The
- * controller's own config file therefore says nothing about the others.
+ * override, each broker applies its own value, and the values differ during a rolling config
+ * change. The controller therefore cannot assume that its own value applies on other brokers.
  */
 final class MinIsrResolver {
   private static final String KEY = "min.insync.replicas";
@@ -43,7 +43,7 @@ final class MinIsrResolver {
     try {
       return setting == null ? null : Integer.valueOf(setting.strip());
     } catch (NumberFormatException invalid) {
-      return null; // Brokers ignore an invalid value too.
+      return null; // Treat an invalid min.insync.replicas as unset, as the brokers do.
     }
   }
 }

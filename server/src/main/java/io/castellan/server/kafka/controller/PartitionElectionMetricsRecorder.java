@@ -40,7 +40,10 @@ final class PartitionElectionMetricsRecorder {
     }
   }
 
-  /** Completes the elections of partitions whose states were written. */
+  /**
+   * Records the metrics of the pending leader elections of these partitions, whose new states are
+   * now stored in ZooKeeper.
+   */
   void onWritten(Collection<TopicPartition> partitions, long nowNanos) {
     if (pending.isEmpty()) {
       return;
@@ -66,8 +69,9 @@ final class PartitionElectionMetricsRecorder {
   }
 
   /**
-   * Handles a version conflict. The election counts if the stored leader matches, which happens
-   * when only the write's response was lost.
+   * Handles a version conflict on a partition state write. The election still counts if ZooKeeper
+   * holds the elected leader, which happens when the write succeeded and only its response was
+   * lost.
    */
   void onConflict(TopicPartition partition, int leader, long nowNanos) {
     PendingElection election = pending.get(partition);

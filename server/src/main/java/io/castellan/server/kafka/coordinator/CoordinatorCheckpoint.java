@@ -68,8 +68,8 @@ final class CoordinatorCheckpoint {
   }
 
   /**
-   * Invalidates the checkpoint, so that a rejected one cannot match by chance once the log has
-   * grown again.
+   * Invalidates the checkpoint. Otherwise a checkpoint that does not match the log now could match
+   * by chance once the log has grown again.
    */
   void invalidate() {
     if (exists()) {
@@ -83,7 +83,9 @@ final class CoordinatorCheckpoint {
    * included.
    */
   void write(LatestRecordsByKey latest, long offset) {
-    headers.remove(name); // concurrent readers detect the rewrite by the missing header
+    // Remove the header first, so that concurrent readers can tell that the checkpoint is being
+    // rewritten.
+    headers.remove(name);
     blocks.clear();
     LogPrefixFingerprint prefix = log.prefix(partition, offset);
     if (prefix != null) {

@@ -25,14 +25,15 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CoordinatorCheckpointStore.class);
 
   /**
-   * The length of a round: a checkpoint update is considered each time this many records have been
-   * appended to a partition.
+   * The number of records appended to a partition after which a checkpoint update is considered.
+   * Each such interval is called a round.
    */
   static final int RECORDS_PER_ROUND = 100_000;
 
   /**
-   * Opening the file takes about as long as replaying this many records, so a checkpoint that saves
-   * fewer would slow startup.
+   * The minimum number of records that a checkpoint must save the coordinator from replaying.
+   * Opening the checkpoint file takes about as long as replaying this many, so a smaller saving
+   * would slow startup.
    */
   private static final int MIN_RECORDS_SAVED = 500_000;
 
@@ -43,7 +44,10 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   private static final long MAX_BYTES =
       Math.min(64 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 16);
 
-  /** The number of rounds for which a partition is skipped after it exceeded the heap limit. */
+  /**
+   * The number of checkpoint update opportunities that a partition skips after its checkpoint
+   * exceeded the heap limit.
+   */
   private static final int OVERSIZED_SKIP_ROUNDS = 100;
 
   private final String topic;
@@ -61,7 +65,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   private final Set<Integer> stalePartitions = ConcurrentHashMap.newKeySet();
 
   /**
-   * The number of checkpoint rounds that each partition still skips. Owned by the writer thread.
+   * The number of upcoming checkpoint update opportunities that each partition skips. Owned by the
+   * writer thread.
    */
   private final Map<Integer, Integer> roundsToSkip = new HashMap<>();
 
@@ -117,8 +122,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
       }
       return offset;
     } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
-      // MapDB throws an Error when it is closed, and may read any value in a corrupt file as an
-      // array length.
+      // Catch Errors too: MapDB throws one when it is used after being closed, and a corrupt file
+      // can make it allocate an array of any length.
       disableAfterFailure(e);
       return -1;
     }
@@ -167,8 +172,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
       if (savingsShortfall <= 0 && progress.offset() > from) {
         checkpointFor(partition).write(latest, progress.offset());
       }
-      // Each update rewrites all keys, so skip rounds to keep its cost small relative to the
-      // appends.
+      // A checkpoint update rewrites all keys, so delay the next one until enough records have been
+      // appended to make that cost small in comparison.
       roundsToSkip.put(
           partition, (int) (Math.max(savingsShortfall, 2L * latest.count()) / RECORDS_PER_ROUND));
       log.debug(
@@ -197,7 +202,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
       CoordinatorCheckpoint checkpoint, LatestRecordsByKey latest) {
     long from = checkpoint.restore(latest);
     if (from == CoordinatorCheckpoint.TORN) {
-      // only this thread writes checkpoints, so the file is corrupt
+      // Only this thread writes checkpoints, so a missing block cannot be due to a concurrent
+      // rewrite. The file is corrupt.
       throw new IllegalStateException("A block of the coordinator checkpoint is missing");
     }
     if (from == 0) {
@@ -236,8 +242,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
 
   private void disableAfterFailure(Throwable e) {
     if (closed) {
-      // a failure during shutdown is ignored; the interrupted update is repeated after the next
-      // start
+      // Ignore a failure during shutdown. The interrupted checkpoint update is repeated after the
+      // next start.
       return;
     }
     log.warn(
@@ -248,7 +254,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
         e);
     close();
     try {
-      // otherwise the next start would also fail on this file
+      // Delete the checkpoint file, or the next start would fail on it as well.
       RebuildableKeyValueStoreFactory.delete(file);
     } catch (UncheckedIOException deleteFailure) {
       log.warn(

@@ -52,9 +52,9 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
   }
 
   /**
-   * Unloads the coordinator. After a storage error it resigns regardless of the epoch, because the
-   * controller elects another leader on that error. If the log comes back, this broker may lead
-   * again in the same epoch.
+   * Unloads the coordinator shard of a partition. After a storage error the shard is unloaded
+   * regardless of the leader epoch, because the controller then elects another leader. If the log
+   * recovers, this broker may lead again in the same epoch.
    */
   private static void resign(
       CoordinatorRuntime<?> runtime, int partition, int leaderEpoch, ErrorCode error) {

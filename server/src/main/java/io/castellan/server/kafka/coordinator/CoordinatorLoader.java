@@ -78,7 +78,9 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
     }
     ByteBuffer key = record.nioKey();
     if (key == null) {
-      return; // compacted topics reject null keys, so this is not a coordinator record
+      // Skip a record without a key. It cannot be a coordinator record, because compacted topics
+      // reject null keys.
+      return;
     }
     ByteBuffer value = record.nioValue();
     if (batch != null && batch.isTransactional()) {

@@ -54,7 +54,8 @@ public interface CoordinatorLog {
   void awaitReplication(int partition, Consumer<ErrorCode> onReplicated);
 
   /**
-   * Returns the identity of the log up to an offset; null if it cannot be determined.
+   * Returns a fingerprint that identifies the log's contents up to an offset, or null if it cannot
+   * be determined.
    *
    * @param offset at most the log end offset
    */

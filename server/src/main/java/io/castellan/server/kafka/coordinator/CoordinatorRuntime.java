@@ -36,7 +36,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private static final Logger log = LoggerFactory.getLogger(CoordinatorRuntime.class);
   private static final int INITIAL_BATCH_BYTES = 512;
 
-  /** A pseudo leader epoch that resigns unconditionally and resets the known epoch. */
+  /**
+   * A sentinel leader epoch that makes the coordinator resign whatever its current epoch is, and
+   * forget that epoch.
+   */
   static final int ANY_EPOCH = -1;
 
   /**
@@ -149,7 +152,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       context.lane.execute(
           () -> {
             if (leaderEpoch < 0 || leaderEpoch >= context.leaderEpoch) {
-              // A deleted partition may be recreated, with leader epochs starting over.
+              // A negative epoch resets the known leader epoch, because a deleted partition may be
+              // recreated with leader epochs that start over.
               context.leaderEpoch = Math.max(leaderEpoch, ANY_EPOCH);
               unload(context);
             }
@@ -158,7 +162,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void startLoad(PartitionContext context) {
-    context.earlyMarkers.clear(); // the load reads these markers from the log
+    // Discard the buffered transaction markers, because the new load reads them from the log.
+    context.earlyMarkers.clear();
     context.timer.cancel();
     context.timer = new CoordinatorTimer(context.lane, () -> onTimer(context));
     int generation = ++context.loadGeneration;
@@ -257,7 +262,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     unload(context);
     context.loading = true;
     int generation = ++context.loadGeneration;
-    shardLog.awaitReplication( // in-flight appends must reach the log before it is read again
+    // Wait for in-flight appends, which must reach the log before the shard is reloaded from it.
+    shardLog.awaitReplication(
         context.partition,
         error ->
             context.lane.execute(
@@ -448,13 +454,15 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private void applyEffects(PartitionContext context, S shard, CoordinatorEffects out) {
     List<Runnable> responses = out.responses();
     if (responses.size() > MAX_INLINE_RESPONSES && context.lane.isRunningInline()) {
-      // timer tasks always run on the lane's own thread
+      // Send the responses from a zero-delay timer, because timers always run on the lane's own
+      // thread and so do not delay the calling thread.
       context.lane.schedule(0, () -> responses.forEach(Runnable::run));
     } else {
       responses.forEach(Runnable::run);
     }
     for (CoordinatorEffects.Append append : out.appends()) {
-      if (context.shard != shard) { // the shard was unloaded and must not write
+      if (context.shard != shard) {
+        // The shard has been unloaded, so fail its append instead of writing it.
         context.lane.execute(
             () -> onAppended(context, shard, append, ErrorCode.NOT_LEADER_OR_FOLLOWER));
         continue;
@@ -468,8 +476,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           (error, offset) ->
               context.lane.execute(
                   () -> {
-                    // Unloading a shard fails its waiting requests, except those that wait for an
-                    // append: fail those here.
+                    // If the shard was unloaded during the append, fail the append here. Unloading
+                    // fails all other waiting requests, but not those that wait for an append.
                     ErrorCode outcome =
                         context.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
                     if (outcome == ErrorCode.NONE) {
@@ -489,8 +497,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Reports the records of a committed append to the buffer of open transactions. A transaction
-   * marker follows its transaction's records both in the log and on this lane.
+   * Passes the records of a committed append to the buffer that tracks open transactions. This
+   * always happens before the transaction's marker is handled, because the marker follows the
+   * records both in the log and on this lane.
    */
   private static void onWritten(
       PendingTransactionalRecords open,

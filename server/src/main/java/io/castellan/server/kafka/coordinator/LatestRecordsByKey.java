@@ -60,7 +60,8 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
   ReadProgress readLog(CoordinatorLog log, int partition, long from) {
     CoordinatorLoader loader = new CoordinatorLoader(this);
     long[] completeUpTo = {from};
-    log.read( // if the read fails partway, the records read so far are still valid
+    // The error code is ignored, because the records read before a failure are still valid.
+    log.read(
         partition,
         from,
         FetchIsolation.TXN_COMMITTED,

@@ -78,7 +78,8 @@ public final class ClassicGroupRequestRouter {
               ErrorCode.INCONSISTENT_GROUP_PROTOCOL, request.memberId()));
     }
     if (!groupExisted && entry.isUnused()) {
-      groups.remove(entry); // the group's first member was rejected
+      // Remove the group that was created for this request, because its first member was rejected.
+      groups.remove(entry);
       return;
     }
     groups.schedule(entry);

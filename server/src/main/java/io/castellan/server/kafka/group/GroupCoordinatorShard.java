@@ -121,13 +121,15 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       return;
     }
     G group = type.cast(groups.create(groupId, kind));
-    // Pending members of a classic group can use their member ids in any other group type.
+    // Pending members do not prevent the replacement of an empty classic group, because their
+    // member ids are also valid in any other group type.
     boolean replaceable =
         previous != null
             && previous.isEmpty()
             && (previous.kind() == GroupKind.CLASSIC || !previous.hasPendingMembers());
     if (previous != null && replaceable) {
-      // The log may hold a classic group record that a previous coordinator failed to delete.
+      // When replacing a classic group, write tombstones for all of its possible records, because
+      // the log may hold one that a previous coordinator failed to delete.
       group.replace(
           previous instanceof ClassicGroup classic
               ? classic.allTombstones()
@@ -138,7 +140,8 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
     }
     GroupWithOffsets entry = groups.put(group);
     action.run(group);
-    if (!group.hasRecords()) { // the group's first member was rejected
+    if (!group.hasRecords()) {
+      // The new group's first member was rejected, so undo the creation of the group.
       if (previous == null) {
         groups.remove(entry);
       } else {

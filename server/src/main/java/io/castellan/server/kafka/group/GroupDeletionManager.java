@@ -227,7 +227,8 @@ final class GroupDeletionManager {
       pendingByGroup.remove(entry.group.id());
       deleteOffsetsOfDeletedTopics(entry.group.id(), toDelete, out);
     }
-    // A group that has only pending offsets is not registered until the transaction commits.
+    // Also handle groups whose only offsets belong to open transactions. Such a group is not in the
+    // registry until its transaction commits.
     pendingByGroup.forEach(
         (groupId, toDelete) -> deleteOffsetsOfDeletedTopics(groupId, toDelete, out));
   }

@@ -45,7 +45,8 @@ final class GroupRecordReplayer {
     if (kind != GroupKind.CLASSIC && !groups.isEnabled(kind)) {
       return;
     }
-    // For every group type, a key holds the group id and at most one more string.
+    // For every group type, a record key holds the group id and at most one more string, such as a
+    // member id.
     String groupId = readString(in);
     if (kind != GroupKind.CLASSIC) {
       modernGroups

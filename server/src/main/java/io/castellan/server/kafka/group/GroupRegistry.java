@@ -146,7 +146,8 @@ final class GroupRegistry {
       timers.poll();
       GroupWithOffsets entry = due.entry;
       if (entry.timerDeadlineMs == due.timeMs) {
-        // If the deadlines differ, the group was rescheduled and this timer entry is stale.
+        // The deadlines match, so this timer entry is current. An entry with another deadline is
+        // stale, because its group has been rescheduled.
         entry.timerDeadlineMs = Long.MAX_VALUE;
         entry.group.onTime(nowMs, out);
         // Wait at least 1 ms, so that tiny client timeouts cannot make a group monopolize the lane.

@@ -96,8 +96,8 @@ final class OffsetCommitManager {
             // Transactional offsets are applied by replay when the transaction commits.
             if (appendError == ErrorCode.NONE && producer == null) {
               CommitOffsetsRequest.Offset offset = request.offsets().get(i);
-              // Recreate the group if it was deleted during the append, because the log has the
-              // offsets.
+              // If the group was deleted during the append, recreate it, because the log now holds
+              // these offsets.
               groups
                   .getOrCreate(groupId, laterMs)
                   .offsets

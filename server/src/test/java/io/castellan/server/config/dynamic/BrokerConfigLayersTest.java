@@ -42,12 +42,16 @@ class BrokerConfigLayersTest {
     assertEquals(7_200_000, retention(withProviders, Map.of("log.retention.ms", days), problems));
     assertEquals(7_200_000, retention(EMPTY_CONFIG, withDynamicProvider, problems));
     assertEquals(List.of(), problems);
-    // Without a provider, the reference is an invalid value.
+    // If no config provider is configured, the reference is skipped as an invalid value and the
+    // default retention applies.
     assertEquals(604_800_000, retention(EMPTY_CONFIG, Map.of("log.retention.ms", days), problems));
     assertEquals(1, problems.size());
   }
 
-  /** Permission to alter configs does not imply permission to read files. */
+  /**
+   * An error must not reveal a value that a config provider read from a file, because a client that
+   * may alter configs is not necessarily allowed to read that file.
+   */
   @Test
   void errorOmitsValueResolvedFromProvider(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("values"), "password=secret");
@@ -71,7 +75,7 @@ class BrokerConfigLayersTest {
    * and is not being changed.
    */
   @Test
-  void errorMessageOmitsValuesIfAnyDynamicLayerUsesConfigProvider() {
+  void errorMessageOmitsValuesIfAnyDynamicConfigUsesConfigProvider() {
     ConfigException problem = new ConfigException("listeners: SECRET");
     Map<String, String> own = Map.of("listeners", "x");
     Map<String, String> withReference =

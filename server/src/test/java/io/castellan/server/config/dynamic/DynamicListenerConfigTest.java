@@ -107,7 +107,8 @@ class DynamicListenerConfigTest {
 
     Files.delete(directory.resolve("ks"));
     assertRejected(dynamicConfig, "listener.name.out.ssl.keystore.password: ${dir:");
-    // The dynamic config can be removed even though its reference no longer resolves.
+    // The listener's dynamic config can still be removed after the file that its password refers to
+    // has been deleted.
     assertEquals("[PLAINTEXT://:9092]", listenersAfterUpdate(dynamicConfig, Map.of()));
   }
 
@@ -121,7 +122,8 @@ class DynamicListenerConfigTest {
       Map<String, String> customBuilder = Map.of(key, "org.example.Names");
       assertRejected(customBuilder, key + ": org.example.Names is not supported");
       assertThrows(ConfigException.class, () -> DynamicListenerConfig.of(FILE, customBuilder));
-      // A value that was written directly to ZooKeeper can be removed.
+      // If a custom principal builder was written directly to ZooKeeper, an update that removes it
+      // is accepted.
       assertEquals("[PLAINTEXT://:9092]", listenersAfterUpdate(customBuilder, Map.of()));
     }
     listenersAfterUpdate(

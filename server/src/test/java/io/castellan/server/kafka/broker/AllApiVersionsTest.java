@@ -46,9 +46,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Sends a complete broker every API and version that it advertises. A response that cannot be
- * encoded in its version closes the connection, as does a handler that throws; either fails the
- * test.
+ * Sends a running broker a request for every API and version that it advertises. The broker closes
+ * the connection if a handler throws or a response cannot be encoded in the requested version, and
+ * that fails the test.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class AllApiVersionsTest {
@@ -195,8 +195,8 @@ class AllApiVersionsTest {
   }
 
   /**
-   * Runs a consumer's lifecycle with each API at the given version, or at its latest if that is
-   * lower.
+   * Runs the requests of a consumer's lifecycle. Each API is sent at the given version, or at its
+   * own latest version if that is lower.
    */
   @ParameterizedTest
   @MethodSource("generationsOfClients")

@@ -46,7 +46,8 @@ class BrokerListenerManagerTest {
     try {
       return client.getInputStream().read();
     } catch (SocketException reset) {
-      return -1; // the listener was removed before it accepted the connection
+      // The connection is reset if the listener was removed before it accepted the connection.
+      return -1;
     }
   }
 

@@ -39,7 +39,7 @@ class ConnectionQuotaDnsResolverTest {
   }
 
   @Test
-  void settingQuotaAgainResolvesHostAgain() throws Exception {
+  void settingHostQuotaAgainRepeatsDnsLookup() throws Exception {
     InetAddress before = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
     InetAddress after = InetAddress.getByAddress(new byte[] {10, 0, 0, 2});
     dns.put("build", before);

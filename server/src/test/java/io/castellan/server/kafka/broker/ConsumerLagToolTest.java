@@ -100,7 +100,9 @@ class ConsumerLagToolTest {
     }
   }
 
-  @SuppressWarnings("try") // the broker is used only over the network
+  // The broker variable is never referenced, because the test reaches the broker only over the
+  // network.
+  @SuppressWarnings("try")
   @Test
   void connectsToSaslSslListenerWithCommandConfig() throws Exception {
     Path keys = TestKeyStoreGenerator.make(dir.resolve("keys.p12"), "CN=broker", "ip:127.0.0.1");

@@ -34,7 +34,7 @@ class DynamicBrokerConfigTest {
   }
 
   /**
-   * If the broker fell back to the default retention, it would delete data after a week that is
+   * If the broker fell back to the default retention of one week, it would delete data that is
    * configured to be kept forever.
    */
   @Test

@@ -104,8 +104,8 @@ class DynamicBrokerReconfigurationTest {
     assertTooLarge();
     assertEquals("500", entry(BROKER_0, "message.max.bytes").value());
     assertEquals("168", entry(BROKER_0, "log.retention.hours").value());
-    // The invalid value is still described, because tools can delete only the configs that they
-    // see.
+    // DescribeConfigs still returns the invalid value, because tools can delete only the configs
+    // that they see.
     assertEquals("7d", entry(CLUSTER_DEFAULT, "log.retention.ms").value());
     assertEquals("7d", entry(BROKER_0, "log.retention.ms").value());
     alter(CLUSTER_DEFAULT, "message.max.bytes", AlterConfigOp.OpType.SET, "5000");

@@ -90,7 +90,8 @@ class DynamicListenerReconfigurationTest {
       while (producer.partitionsFor("t").get(0).leader().port() != port(otherAddress)) {
         assertTrue(System.nanoTime() < deadline, "the producer did not learn the new address");
       }
-      // Another process now holds the port from server.properties.
+      // Occupy the port from server.properties, to check that the broker restarts on its
+      // dynamically configured port.
       int port = port(before);
       try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         assertEquals(port, taken.getLocalPort());
@@ -117,7 +118,7 @@ class DynamicListenerReconfigurationTest {
    * final config. The effect must be the same as for two separate changes.
    */
   @Test
-  void listenerProtocolChangeInSingleUpdateClosesOldConnectionsAndRebinds() throws Exception {
+  void changingListenerProtocolInOneUpdateClosesConnectionsAndReopensPort() throws Exception {
     String both = "PLAINTEXT://" + broker.bootstrap() + ",OUT://" + otherAddress;
     set("listeners", both);
     awaitAddress(otherAddress, otherAddress);
@@ -132,7 +133,8 @@ class DynamicListenerReconfigurationTest {
           """;
       zooKeeper.setData(
           "/config/brokers/0", settings.formatted(both).getBytes(StandardCharsets.UTF_8), -1);
-      set("log.cleaner.backoff.ms", "9000"); // This change triggers a config reload.
+      // Changing an unrelated config makes the broker reload its config from ZooKeeper.
+      set("log.cleaner.backoff.ms", "9000");
       assertClosedByBroker(client);
     } finally {
       zooKeeper.close();

@@ -105,7 +105,7 @@ class FetchDownConversionTest {
   }
 
   @Test
-  void oversizedMessageIsTruncatedBeforeV3AndCompleteFromV3() throws Exception {
+  void messageOverFetchLimitIsReturnedInFullOnlyFromFetchV3() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.NONE, 0, 3, 5000);
     for (int version = 0; version < 3; version++) {
@@ -140,7 +140,7 @@ class FetchDownConversionTest {
   }
 
   @Test
-  void skipsTransactionMarkersAndWaitsForNextRecord() throws Exception {
+  void downConvertedFetchSkipsTransactionMarkersAndWaitsForNextRecord() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.NONE, 0, 1, 10);
     assertEquals(1, broker.appendAsCoordinator("t", endOfTransaction()));

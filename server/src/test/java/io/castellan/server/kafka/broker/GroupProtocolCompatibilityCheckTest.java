@@ -101,14 +101,14 @@ class GroupProtocolCompatibilityCheckTest {
     setLiveBrokers(0, 0);
     assertEquals(ErrorCode.UNSUPPORTED_VERSION, drainAndCheckNewGroup());
 
-    setLiveBrokers(1, 8); // the broker has been upgraded
+    setLiveBrokers(1, 8); // Broker 1 comes back upgraded, with a new broker epoch.
     respondAndAwait(VERSION_IN_3_9, ErrorCode.NONE);
     setLiveBrokers(0, 0);
     assertEquals(ErrorCode.NONE, drainAndCheckNewGroup());
   }
 
   @Test
-  void downBrokerWithoutReplicasNoLongerBlocksNewGroups() throws Exception {
+  void downBrokerStopsBlockingNewGroupsOnceItHasNoOffsetsTopicReplicas() throws Exception {
     setOffsetsReplicas(0, 1);
     // Broker 1 has never been probed, so its version is unknown.
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, drainAndCheckNewGroup());

@@ -29,7 +29,7 @@ class GroupRequestDuplicateEntriesTest {
   @TempDir Path dir;
 
   @Test
-  void mergesDuplicatePartitionsButRepeatsDuplicateGroups() throws Exception {
+  void offsetFetchMergesDuplicatePartitionsButNotDuplicateGroups() throws Exception {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         RawKafkaClient client = client(broker)) {

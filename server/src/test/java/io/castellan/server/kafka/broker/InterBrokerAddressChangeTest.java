@@ -46,7 +46,8 @@ class InterBrokerAddressChangeTest {
               admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).stream()
                   .anyMatch(node -> node.id() == MOVED && node.port() == port));
       next = ThreeBrokerTestCluster.produce(producer, next, acked);
-      // A restarted broker has no connection to the old address left.
+      // Restart the other brokers, so that none of them can rely on an existing connection to the
+      // old address.
       for (int id : List.of(0, 2)) {
         cluster.stop(id);
         cluster.start(id);

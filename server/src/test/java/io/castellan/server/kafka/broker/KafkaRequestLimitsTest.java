@@ -66,8 +66,8 @@ class KafkaRequestLimitsTest {
           ApiKey.CONTROLLED_SHUTDOWN);
 
   /**
-   * APIs that may first hit the limit on response bytes or on changes, which closes the connection
-   * without an error code.
+   * The APIs whose large requests may reach the limit on response size or on the number of changes
+   * before the limit on entries. The broker then closes the connection without an error code.
    */
   private static final Set<ApiKey> MAY_REACH_OTHER_LIMITS =
       Set.of(
@@ -284,7 +284,7 @@ class KafkaRequestLimitsTest {
   }
 
   @Test
-  void limitsResponseAmplificationFromDuplicateEntries() throws Exception {
+  void limitsResponseSizeWhenRequestRepeatsSameEntry() throws Exception {
     // Use a separate topic, because the oversized DeleteTopics requests of another test delete the
     // shared topic.
     String topic = "large-offsets";
@@ -344,8 +344,8 @@ class KafkaRequestLimitsTest {
   }
 
   /**
-   * The request carries a stale controller epoch, so the error response shows that it was decoded
-   * without changing the broker's state.
+   * The request carries a stale controller epoch, so the broker rejects it without changing any
+   * state. The error response proves that the broker decoded the request.
    */
   @Test
   void decodesUpdateMetadataWith200000Partitions() throws IOException {

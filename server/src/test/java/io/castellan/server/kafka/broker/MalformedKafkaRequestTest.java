@@ -49,7 +49,7 @@ class MalformedKafkaRequestTest {
   }
 
   @Test
-  void unsupportedApiVersionsVersionGetsVersionZeroResponse() throws Exception {
+  void apiVersionsRequestOfUnsupportedVersionGetsV0Response() throws Exception {
     send(request(API_VERSIONS, 6, 41, ByteBuffer.allocate(3)));
     assertEquals(16, in.readInt());
     assertEquals(41, in.readInt());
@@ -97,9 +97,11 @@ class MalformedKafkaRequestTest {
   void failedProduceWithAcksZeroClosesConnection() throws Exception {
     broker.createTopic("t", 1, Map.of());
     ByteBuffer body = ByteBuffer.allocate(200);
-    body.putShort((short) -1).putShort((short) 0).putInt(1000); // no transaction, acks=0
+    // A null transactional ID, acks=0 and the timeout.
+    body.putShort((short) -1).putShort((short) 0).putInt(1000);
     body.putInt(1).putShort((short) 1).put((byte) 't').putInt(1).putInt(0);
-    body.putInt(70).put(new byte[70]).flip(); // not a valid batch
+    // The records field holds 70 zero bytes, which are not a valid batch.
+    body.putInt(70).put(new byte[70]).flip();
     assertCloses(request(PRODUCE, 3, 9, body));
   }
 

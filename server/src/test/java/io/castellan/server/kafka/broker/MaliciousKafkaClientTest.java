@@ -163,7 +163,8 @@ class MaliciousKafkaClientTest {
             socket.getOutputStream().write(new byte[1 << 20]);
           }
         } catch (java.net.SocketException closed) {
-          // the broker closed the connection that held the most memory
+          // Expected: when the memory limit is reached, the broker closes the connection that holds
+          // the most memory.
         }
         requestApiVersions(goodClient);
         long grown = usedDirectBytes() - before;
@@ -179,7 +180,8 @@ class MaliciousKafkaClientTest {
 
   @Test
   void maxSizeRequestGetsResponseAndItsMemoryIsReleased() throws Exception {
-    byte[] header = {0, 0, 0, 3, 0, 0, 0, 9, -1, -1}; // Produce v3, no client id
+    // The request header of a Produce v3 request with a null client ID.
+    byte[] header = {0, 0, 0, 3, 0, 0, 0, 9, -1, -1};
     ByteBuffer body = ByteBuffer.allocate(25);
     body.putShort((short) -1).putShort((short) 1).putInt(1000).putInt(1);
     body.putShort((short) SampleKafkaRequests.TOPIC.length())

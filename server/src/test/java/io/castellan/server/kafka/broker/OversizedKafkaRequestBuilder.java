@@ -48,7 +48,7 @@ final class OversizedKafkaRequestBuilder {
 
   private OversizedKafkaRequestBuilder() {}
 
-  /** Returns a target for each array in the first sample. */
+  /** Returns one {@link ArrayTarget} for each array field in the first sample request. */
   static Collection<ArrayTarget> of(ApiKey api, int version, List<? extends Record> samples) {
     MessageSchema schema = MessageSchema.of(samples.get(0).getClass(), version);
     Record sample = RawKafkaClient.restrictToVersion(schema, samples.get(0));
@@ -135,7 +135,10 @@ final class OversizedKafkaRequestBuilder {
         : 0;
   }
 
-  /** Returns a deep copy. A non-negative variant is added to the first string or int32 field. */
+  /**
+   * Returns a deep copy of a value. If {@code variant} is not negative, it is added to the first
+   * string or int32 field to make the copy unique.
+   */
   private static @Nullable Object copy(FieldType type, @Nullable Object value, int variant) {
     if (type instanceof FieldType.Struct struct && value != null) {
       int key =

@@ -71,7 +71,7 @@ class PageCacheMissFetchTest {
   }
 
   @Test
-  void coldFetchReturnsSameDataAndLimitsAsWarmFetch() throws Exception {
+  void pageCacheMissReturnsSameDataAndAppliesSameLimitsAsHit() throws Exception {
     Fetch.Request request = fetch(1, 0, 1_250_000, 3, BATCHES + 1, 0, 5);
     List<Fetch.Response.PartitionData> warm = sendAndReceive(request);
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE.code(), warm.get(1).errorCode());
@@ -85,7 +85,7 @@ class PageCacheMissFetchTest {
   }
 
   @Test
-  void warmPartitionDoesNotUseByteBudgetOfEarlierColdPartition() throws Exception {
+  void cachedPartitionCannotUseFetchBytesNeededByEarlierUncachedPartition() throws Exception {
     restart();
     produce(1);
     List<Fetch.Response.PartitionData> response = sendAndReceive(fetch(1, 0, 1, 0, BATCHES));
@@ -96,7 +96,7 @@ class PageCacheMissFetchTest {
   }
 
   @Test
-  void coldFetchWaitsForMinBytes() throws Exception {
+  void fetchOfUncachedDataWaitsForMinBytes() throws Exception {
     restart();
     try (RawKafkaClient waiting = new RawKafkaClient(broker.address())) {
       int id =
@@ -108,7 +108,7 @@ class PageCacheMissFetchTest {
   }
 
   @Test
-  void coldFetchReturnsAvailableDataAtMaxWait() throws Exception {
+  void fetchOfUncachedDataReturnsAvailableDataAtMaxWait() throws Exception {
     restart();
     assertEquals(
         1,
@@ -142,7 +142,7 @@ class PageCacheMissFetchTest {
    * return invalid data.
    */
   @Test
-  void eventLoopDoesNotReadColdData() throws Exception {
+  void eventLoopDoesNotReadUncachedDataFromDisk() throws Exception {
     restart();
     Path file = dir.resolve("t-0").resolve("00000000000000000000.log");
     byte[] stored = Files.readAllBytes(file);
@@ -152,8 +152,8 @@ class PageCacheMissFetchTest {
       Files.write(file, new byte[stored.length]);
       int id = laggingClient.send(ApiKey.FETCH, VERSION, fetch(1, 0, LARGE_BYTES, 0));
       laggingClient.send(ApiKey.PRODUCE, 9, batchFor(1));
-      // Once the produced batch is visible, the event loop has finished with the fetch sent before
-      // it.
+      // Wait until the produced batch is visible. That proves that the event loop has already
+      // handled the fetch, which was sent earlier on the same connection.
       sendAndReceive(fetch(1, LONG_MS, LARGE_BYTES, BATCHES, BATCHES));
       Files.write(file, stored);
       disk.complete(null);
@@ -164,8 +164,9 @@ class PageCacheMissFetchTest {
   }
 
   /**
-   * The connection first fetches at the log end and so counts as caught up. Its later cold fetch is
-   * therefore sent through the backfill scheduler.
+   * The connection first fetches at the log end, so the broker treats it as a caught-up consumer.
+   * Its later fetch of data outside the page cache therefore goes through the scheduler for disk
+   * reads.
    */
   @Test
   @EnabledOnOs(OS.LINUX)

@@ -111,7 +111,8 @@ final class RawKafkaClient implements AutoCloseable {
         restrictToVersion(MessageSchema.of(request.getClass(), version), request));
   }
 
-  @SuppressWarnings("unchecked") // request.getClass() is a Class of Q
+  // The cast is safe because request.getClass() is the class of the type parameter Q.
+  @SuppressWarnings("unchecked")
   private <Q extends Record> byte[] write(ApiKey api, int version, String clientId, Q request) {
     List<Object> parts = new ArrayList<>();
     OutboundFrame.request(
@@ -176,7 +177,8 @@ final class RawKafkaClient implements AutoCloseable {
         values[field.index()] =
             encodable ? restrictToVersion(field.type(), value) : field.defaultValue();
       }
-      @SuppressWarnings("unchecked") // message.getClass() is a Class of T
+      // The cast is safe because message.getClass() is the class of the type parameter T.
+      @SuppressWarnings("unchecked")
       Constructor<T> canonical =
           (Constructor<T>)
               message

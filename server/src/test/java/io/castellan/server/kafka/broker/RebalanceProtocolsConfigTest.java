@@ -36,7 +36,8 @@ class RebalanceProtocolsConfigTest {
    * value explicitly. Share groups must stay enabled for them.
    */
   @Test
-  void explicitKafka4DefaultEnablesAllGroupProtocols(@TempDir Path root) throws Exception {
+  void settingKafka4DefaultValueExplicitlyEnablesAllGroupProtocols(@TempDir Path root)
+      throws Exception {
     assertEquals(NEW_GROUP_APIS, advertisedApis(root, "classic,consumer,streams"));
   }
 

@@ -30,7 +30,7 @@ class RecreatedTopicTest {
   @TempDir Path dir;
 
   @Test
-  void recreatedTopicKeepsAllRecordsAfterKill() throws Exception {
+  void recreatedTopicKeepsAllRecordsAfterBrokerIsKilled() throws Exception {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
         create(admin);

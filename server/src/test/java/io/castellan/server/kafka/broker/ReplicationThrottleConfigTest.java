@@ -38,8 +38,8 @@ class ReplicationThrottleConfigTest {
   }
 
   /**
-   * Every fetch checks each lagging partition, and the reassignment tool lists all of them in one
-   * config value.
+   * The throttle lookup must be fast: every fetch looks up each lagging partition, and the
+   * reassignment tool lists all throttled replicas in a single config value.
    */
   @Test
   void checksTwentyThousandThrottledReplicasQuickly() {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class SampleKafkaAdminRequests {
   private SampleKafkaAdminRequests() {}
 
-  /** Returns the samples for an API from all the specialized sample classes. */
+  /** Returns the sample requests for an API, collected from all the specialized sample classes. */
   static List<? extends Record> fromAllSampleClasses(ApiKey api, Uuid topic) {
     return Stream.of(
             SampleTransactionRequests.of(api),

@@ -39,8 +39,8 @@ final class SampleRequestsToController {
   }
 
   /**
-   * Returns reassignments to an unknown broker and of an unknown topic, and the cancellation of one
-   * that is not in progress.
+   * Returns three sample reassignments: one to an unknown broker, one of an unknown topic, and the
+   * cancellation of a reassignment that is not in progress.
    */
   static List<AlterPartitionReassignments.Request> alterReassignments() {
     return List.of(

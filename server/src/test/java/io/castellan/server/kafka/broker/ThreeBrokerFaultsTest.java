@@ -59,7 +59,7 @@ class ThreeBrokerFaultsTest {
   }
 
   @Test
-  void followerBehindLeaderLogStartOffsetRestartsFromIt() throws Exception {
+  void followerBehindLeaderLogStartOffsetResumesFetchingAtThatOffset() throws Exception {
     Set<Integer> kept = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of());
         Admin admin = cluster.admin();

@@ -27,7 +27,8 @@ class UnreadableCoordinatorRecordsTest {
   private static final int PARTITIONS = 3;
 
   /**
-   * A truncated key, a key of an unknown type, a key with an excessive length, and an empty key.
+   * Invalid record keys: a truncated key, a key of an unknown type, a key with an excessive length,
+   * and an empty key.
    */
   private static final List<byte[]> KEYS =
       List.of(new byte[] {1}, new byte[] {0, 99, 0}, new byte[] {0, 1, 127, 1, 'g'}, new byte[0]);
@@ -61,7 +62,8 @@ class UnreadableCoordinatorRecordsTest {
           "castellan_unreadable_coordinator_records_total " + PARTITIONS * KEYS.size() + ".0\n";
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
       String text = PrometheusScraper.scrape(port);
-      while (!text.contains(line)) { // Other offsets partitions may still be loading.
+      while (!text.contains(line)) {
+        // Poll the metric, because other partitions of the offsets topic may still be loading.
         assertTrue(System.nanoTime() < deadline, text);
         text = PrometheusScraper.scrape(port);
       }

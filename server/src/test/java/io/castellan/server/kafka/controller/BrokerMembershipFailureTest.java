@@ -56,7 +56,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void resignsAndIsReelectedWhenWriteIsFenced() throws Exception {
+  void controllerResignsAndIsReelectedWhenItsWriteFailsEpochCheck() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     CompletableFuture<KeeperError> raised = new CompletableFuture<>();
     toolClient.setData(
@@ -88,7 +88,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
 
   /** Old tools do not check that the assigned brokers exist. */
   @Test
-  void partitionAssignedOnlyToUnknownBrokerStartsWhenThatBrokerRegisters() throws Exception {
+  void partitionAssignedToUnregisteredBrokerComesOnlineWhenBrokerRegisters() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"0\":[99,3],\"1\":[99],\"2\":[3]}}");
     awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "t", 2));
@@ -101,8 +101,8 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   /**
-   * A broker that is shutting down has already closed its port, and each newly elected controller
-   * has to load the whole cluster state before it can act.
+   * A broker that is shutting down must not become the controller: it has already closed its port,
+   * and every extra election costs a full load of the cluster state.
    */
   @Test
   void shuttingDownBrokerDoesNotRunForController() throws Exception {
@@ -188,7 +188,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void recoversFromSessionExpiryWithWritesInFlight() throws Exception {
+  void recoversFromSessionExpiryWithZooKeeperWritesInFlight() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     TreeMap<Integer, List<Integer>> replicas = new TreeMap<>();
     for (int partition = 0; partition < 200; partition++) {

@@ -24,7 +24,7 @@ final class ControllerLifecycleTest extends BrokerMembershipTestBase {
    * deleted.
    */
   @Test
-  void fencedWriteFromEarlierEpochDoesNotCauseResignation() throws Exception {
+  void rejectedWriteFromEarlierEpochDoesNotMakeReelectedControllerResign() throws Exception {
     put("/controller_epoch", "2");
     BlockingQueue<String> events = new LinkedBlockingQueue<>();
     try (ZkClient client =

@@ -118,7 +118,7 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void corruptTopicIsRemovedFromImageWhenItsZnodeIsDeleted() throws Exception {
+  void corruptTopicIsRemovedFromMetadataWhenItsZnodeIsDeleted() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     awaitImage(broker, image -> leads(image, "t", 0));
@@ -172,7 +172,8 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     awaitExistsResult("/log_dir_event_notification/log_dir_event_0000000001", KeeperError.NO_NODE);
     awaitExistsResult("/isr_change_notification/isr_change_0000000000", KeeperError.NO_NODE);
     stateChangeApplier
-        .nextLeaderAndIsr(); // The valid event makes the controller resend LeaderAndIsr.
+        // The one valid log directory notification makes the controller resend LeaderAndIsr.
+        .nextLeaderAndIsr();
   }
 
   @Test

@@ -20,8 +20,9 @@ class MinIsrResolverTest {
   }
 
   /**
-   * With a higher min.insync.replicas than the leader's own, the controller could wrongly treat a
-   * replica as an eligible leader although the leader acknowledged writes without it.
+   * If the controller assumed a higher min.insync.replicas than the leader uses, it could treat a
+   * replica as an eligible leader although the leader has acknowledged writes that the replica
+   * lacks.
    */
   @Test
   void usesSmallestMinIsrOfAnyReplicaDuringRollingConfigChange() {

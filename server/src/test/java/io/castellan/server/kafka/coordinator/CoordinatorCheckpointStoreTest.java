@@ -145,10 +145,11 @@ class CoordinatorCheckpointStoreTest {
     append(1, "a", "1");
     try (CoordinatorCheckpointStore checkpoints = open()) {
       checkpoints.update(PARTITION);
-      log.leaderEpoch = 1; // the log was truncated and rewritten by another leader
+      // Simulate a log that was truncated and rewritten by another leader.
+      log.leaderEpoch = 1;
       assertEquals(0, checkpoints.restore(PARTITION, this::onRecord));
       log.leaderEpoch = 0;
-      log.topicId = new Uuid(1, 3); // the topic was deleted and recreated
+      log.topicId = new Uuid(1, 3); // Simulate a topic that was deleted and recreated.
       assertEquals(0, checkpoints.restore(PARTITION, this::onRecord));
       assertEquals(0, checkpoints.restore(PARTITION + 1, this::onRecord));
       assertEquals(Map.of(), restored);
@@ -170,7 +171,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void createsFileOnlyWhenCheckpointSavesEnoughRecords() {
+  void createsCheckpointFileOnlyIfItAvoidsReplayingEnoughRecords() {
     append(1, "a", "1");
     append(2, "b", "2");
     append(3, "a", "3");
@@ -192,7 +193,7 @@ class CoordinatorCheckpointStoreTest {
    * enough for a checkpoint to pay off.
    */
   @Test
-  void skipsUpdatesUntilEnoughRecordsWereAppendedForCheckpoint() {
+  void skipsCheckpointUpdatesUntilEnoughRecordsWereAppended() {
     append(1, "a", "1");
     long minRecordsSaved = 2L * CoordinatorCheckpointStore.RECORDS_PER_ROUND;
     try (CoordinatorCheckpointStore checkpoints =
@@ -210,7 +211,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void readerDetectsConcurrentRewrite() {
+  void readerDetectsConcurrentCheckpointRewrite() {
     LatestRecordsByKey latest = new LatestRecordsByKey(Long.MAX_VALUE, () -> false);
     append(1, "a", "1");
     latest.readLog(log, PARTITION, 0);

@@ -152,7 +152,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void rejectsRequestsUntilLogIsReplicated() {
+  void rejectsRequestsAfterLoadUntilIsrHasReplicatedLog() {
     waitsForReplicas = true;
     lead(0, 1);
     runtime.submit(
@@ -219,7 +219,8 @@ class CoordinatorRuntimeTest {
     lead(3, 0);
     runtime.onMarker(3, 8, 2, false);
     runtime.onMarker(3, 7, 3, true);
-    runtime.onMarker(3, 7, 4, true); // a duplicate marker, as after a lost response
+    // Deliver a duplicate marker, as happens when a marker is resent after a lost response.
+    runtime.onMarker(3, 7, 4, true);
     drain();
     assertEquals(List.of("loaded", "first=x", "committed"), shards.get(0).events);
   }
@@ -237,7 +238,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void alreadyReplayedMarkerDoesNotEndNextTransaction() {
+  void transactionMarkerSeenDuringLoadDoesNotCommitProducersNextTransaction() {
     appendTransactional(7, 0, "first");
     appendMarker(1, 7, ControlRecord.Type.COMMIT);
     appendTransactional(7, 2, "next");
@@ -406,7 +407,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void manyResponsesAreSentByLaneThreadInsteadOfCallerThread() throws InterruptedException {
+  void largeNumberOfResponsesIsSentByLaneThreadNotCallingThread() throws InterruptedException {
     lead(0, 1);
     Lane lane = lanes.all().get(0);
     lane.start();

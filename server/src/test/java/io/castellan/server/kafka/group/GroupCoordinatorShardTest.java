@@ -385,7 +385,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void keepsOffsetCommittedAfterGroupDeletion() {
+  void keepsOffsetWhoseCommitIsAppendedAfterGroupDeletion() {
     commit("g", -1, 7, "");
     AtomicReference<ErrorCode> deleted = new AtomicReference<>();
     CoordinatorEffects deletion = new CoordinatorEffects();
@@ -414,7 +414,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void deletesOffsetCommittedJustBeforeDeletion() {
+  void groupOrTopicDeletionAlsoDeletesOffsetWhoseCommitIsInFlight() {
     commit("g", -1, 7, "");
     for (boolean byTopic : new boolean[] {false, true}) {
       CoordinatorEffects earlier = beginCommit(8);
@@ -435,7 +435,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void groupAndTopicDeletionTombstonePendingTransactionalOffsets() {
+  void deletingGroupOrTopicWritesTombstonesForPendingTransactionalOffsets() {
     TopicPartition other = new TopicPartition("other", 0);
     commit("g", -1, 7, "");
     pending.add(Bytes.wrap(OffsetCommitRecordSerde.key("g", other)));

@@ -104,8 +104,9 @@ final class BrokerChannel {
     client = newClient;
     livenessProbe = startLivenessProbe(0);
     if (wasDown) {
-      // The new probe does not know that the broker was down, so report the recovery here. Defer
-      // it, because the controller is in the middle of executing an output.
+      // The new liveness probe does not know that the broker was down, so report the recovery here.
+      // The report is deferred, because the controller is still carrying out the effects of another
+      // event.
       lane.execute(
           () -> {
             if (!closed) {
@@ -269,7 +270,8 @@ final class BrokerChannel {
                 errors.put(
                     new TopicPartition(partitionError.topicName(), partitionError.partitionIndex()),
                     ErrorCode.forCode(partitionError.errorCode())));
-    // Since version 5, topics are identified only by ID.
+    // From version 5 on, a LeaderAndIsr response identifies topics only by ID, so map the IDs back
+    // to names.
     Map<Uuid, String> names = new HashMap<>();
     leaderAndIsr
         .updates()
@@ -312,8 +314,9 @@ final class BrokerChannel {
   }
 
   /**
-   * Returns whether the request as a whole succeeded. If it did not, the broker has a new epoch or
-   * knows a newer controller, and this controller learns of either from ZooKeeper.
+   * Returns whether the response has no top-level error. Such an error means that the broker has a
+   * new epoch or knows a newer controller, and this controller learns of either change from
+   * ZooKeeper.
    */
   private boolean checkTopLevelError(ApiKey api, ErrorCode error) {
     if (error != ErrorCode.NONE) {

@@ -108,7 +108,10 @@ public final class ControllerChannelManager {
             config.interBrokerListener());
   }
 
-  /** Queues and sends each broker's part of a controller output. */
+  /**
+   * Queues the requests in the controller state machine's output for each broker, and starts
+   * sending them.
+   */
   public void send(ControllerOutput output) {
     queues.add(output);
     if (output.delta().brokers() != null) {
@@ -156,7 +159,8 @@ public final class ControllerChannelManager {
               queues::liveBrokers,
               listener,
               lane,
-              // Brokers registered before this controller are already listening.
+              // Brokers that registered before this controller was elected are already listening,
+              // so they get no startup grace period.
               started ? STARTUP_GRACE_MS : 0));
     } else if (!endpoint.equals(config.endpoint(existing.broker()))) {
       existing.onEndpointChanged(broker, clientFactory.newClient(endpoint, config.clientConfig()));

@@ -193,7 +193,7 @@ record ControllerToBrokerRequestBuilder(
   /**
    * Builds a StopReplica request.
    *
-   * @param stops replicas that either all delete or all keep their logs
+   * @param stops the replicas to stop; either all of their logs are to be deleted, or none
    */
   StopReplica.Request stopReplica(
       BrokerImage target, Collection<ControllerOutput.StopReplica> stops) {

@@ -64,7 +64,10 @@ public final class ControllerOutput {
     newLeaders.add(new NewLeader(partition, leader, unclean));
   }
 
-  /** Marks a topic as changed. Its image is taken when the event has been fully processed. */
+  /**
+   * Marks a topic as changed. Its metadata is captured once the current event has been fully
+   * processed.
+   */
   void markTopicChanged(ControllerTopicState topic) {
     changedTopics.put(topic.name, topic);
   }
@@ -81,7 +84,7 @@ public final class ControllerOutput {
     blockedDeletions.put(topic, brokers);
   }
 
-  /** Records that the partition no longer has a write in flight. */
+  /** Records that the partition no longer has a ZooKeeper write in flight. */
   void markWriteCompleted(TopicPartition partition) {
     completedWrites.add(partition);
   }
@@ -108,7 +111,7 @@ public final class ControllerOutput {
     rejectedIsrExpansions.add(partition);
   }
 
-  /** Completes the output by adding the changed topics to the delta. */
+  /** Completes this output by adding the changed topics to its metadata delta. */
   ControllerOutput build(ControllerContext context) {
     for (ControllerTopicState topic : changedTopics.values()) {
       if (topic.hasHadLeader() && !topic.deleting) {
@@ -129,7 +132,10 @@ public final class ControllerOutput {
     return delta;
   }
 
-  /** Returns the last images of the topics that brokers must drop from their metadata. */
+  /**
+   * Returns the last known metadata of the topics that brokers must remove from their metadata
+   * cache.
+   */
   public List<TopicImage> removedTopics() {
     return removedTopics;
   }

@@ -27,7 +27,10 @@ final class ControllerPartitionState {
   /** The state being written, or null if no write is in flight. */
   @Nullable PartitionStateZnode pendingState;
 
-  /** Whether the leader requested the pending state, in which case no LeaderAndIsr is sent. */
+  /**
+   * Whether the partition state being written was requested by the leader, in which case no
+   * LeaderAndIsr request is sent for it.
+   */
   boolean changedByLeader;
 
   /** Whether the pending state completes a reassignment. */
@@ -59,8 +62,8 @@ final class ControllerPartitionState {
   @Nullable ElectionType requestedElection;
 
   /**
-   * The conditions that caused the write in flight, or null if there is no write or the leader
-   * requested it.
+   * The pending actions, such as an election or a leader epoch bump, that caused the partition
+   * state write in flight. Null if there is no write or the leader requested it.
    */
   @Nullable WriteTriggers pendingTriggers;
 
@@ -73,7 +76,10 @@ final class ControllerPartitionState {
       Set<Integer> dataLossSuspects,
       @Nullable ElectionType requestedElection) {}
 
-  /** The last image, reused while nothing in it changes. */
+  /**
+   * The cached client-visible metadata of this partition, which is reused until any part of it
+   * changes.
+   */
   private @Nullable PartitionImage image;
 
   ControllerPartitionState(TopicPartition topicPartition, TopicZnode.Assignment assignment) {
@@ -110,7 +116,8 @@ final class ControllerPartitionState {
   }
 
   /**
-   * Restores the conditions that caused a failed write, so that the write is attempted again.
+   * Restores the pending actions, such as an election or a leader epoch bump, that a failed write
+   * was meant to carry out, so that the write is attempted again.
    *
    * @param retryImmediately whether the write is retried now; if not, a requested election is
    *     dropped, because its requester will already have its response

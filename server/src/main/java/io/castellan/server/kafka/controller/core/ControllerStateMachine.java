@@ -174,8 +174,8 @@ public final class ControllerStateMachine {
         name,
         (topic, output) -> {
           if (topic.writeInFlight) {
-            // If another client changed the znode, the write in flight fails and the znode is read
-            // again.
+            // Ignore the change while the controller is writing this znode. If another client
+            // changed the znode, that write fails and the znode is read again.
             return;
           }
           topic.version = version;
@@ -287,7 +287,8 @@ public final class ControllerStateMachine {
         (topic, output) -> {
           List<ControllerPartitionState> rejected = topicWriter.onTooLarge(topic);
           reassignments.onWriteTooLarge(rejected, output);
-          // These partitions were skipped while the write was pending.
+          // Check the leader and ISR of these partitions now, because they were skipped while the
+          // write of the topic's znode was pending.
           partitionStateMachine.reconcile(topic, rejected, output);
           topicWriter.onWritten(topic, -1);
           rejected.forEach(output::markCompletedIfNoPendingWrite);
@@ -333,7 +334,8 @@ public final class ControllerStateMachine {
 
   /**
    * Handles a partition state write that failed because the existing znode cannot be parsed. The
-   * partition stays unchanged until another event affects it, and its waiters are released.
+   * partition stays unchanged until another event affects it, and callers that wait for the write
+   * are notified.
    */
   public ControllerOutput onStateUnreadable(TopicPartition topicPartition) {
     return process(
@@ -399,8 +401,8 @@ public final class ControllerStateMachine {
         output -> {
           context.topics.remove(name);
           deletions.onTopicDeleted(name);
-          // The topic is already gone from the image, but publishing the removal again wakes
-          // callers that wait to reuse its name.
+          // The topic is already gone from the cluster metadata, but publishing its removal again
+          // wakes callers that are waiting to reuse its name.
           output.delta().removeTopic(name);
         });
   }
@@ -602,8 +604,8 @@ public final class ControllerStateMachine {
   }
 
   /**
-   * Reconciles the partitions on these brokers, starting with those they lead, because clients are
-   * waiting for them.
+   * Updates the leader and ISR of the partitions on these brokers. The partitions that these
+   * brokers lead come first, because clients are waiting for them.
    */
   private void reconcilePartitionsOn(Set<Integer> brokers, ControllerOutput output) {
     if (!brokers.isEmpty()) {

@@ -56,7 +56,9 @@ public final class ControllerToBrokerQueue {
       Collection<TopicImage> topics, Collection<TopicImage> removedTopics)
       implements QueuedRequest {}
 
-  /** The replicas for one StopReplica request, which either all delete or all keep their logs. */
+  /**
+   * The replicas for one StopReplica request. Either all of their logs are to be deleted, or none.
+   */
   public record StopReplicaBatch(List<StopReplica> stops) implements QueuedRequest {}
 
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
@@ -104,8 +106,8 @@ public final class ControllerToBrokerQueue {
     boolean metadataFirst;
 
     /**
-     * Whether the next request resends unchanged states. Those requests alternate with the others
-     * so that they are not starved.
+     * Whether it is the turn of a request that resends unchanged partition states. Such requests
+     * alternate with requests for real changes, so that they are not starved.
      */
     boolean unchangedStatesDue;
 
@@ -257,8 +259,9 @@ public final class ControllerToBrokerQueue {
   }
 
   /**
-   * Takes the replicas that keep their logs first, because older StopReplica versions cannot mix
-   * the two kinds.
+   * Removes the next batch of StopReplica instructions from the queue. Replicas that keep their
+   * logs are sent before those that delete them, because older StopReplica versions cannot mix the
+   * two kinds.
    */
   private static StopReplicaBatch takeStopReplicas(Round round) {
     boolean delete = round.stopReplicas.values().stream().allMatch(StopReplica::delete);

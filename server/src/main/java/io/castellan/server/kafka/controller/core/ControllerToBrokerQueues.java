@@ -43,7 +43,7 @@ public final class ControllerToBrokerQueues {
     return liveBrokers;
   }
 
-  /** Distributes a controller output to the brokers' queues. */
+  /** Adds the requests in the controller state machine's output to the queues of their brokers. */
   public void add(ControllerOutput output) {
     ClusterDelta delta = output.delta();
     delta.removedTopics().forEach(topics::remove);

@@ -31,7 +31,10 @@ final class ControllerTopicState {
   /** The data version of the topic's znode. */
   int version;
 
-  /** Set once the topic has an ID or needs none, from which point brokers are notified of it. */
+  /**
+   * Whether brokers may be notified of this topic, which is the case once it has a topic ID or
+   * needs none.
+   */
   boolean started;
 
   /** Whether a write of the topic's znode is in flight. */

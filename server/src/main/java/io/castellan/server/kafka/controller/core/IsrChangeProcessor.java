@@ -41,10 +41,13 @@ final class IsrChangeProcessor {
       return new IsrChangeResult(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null, -1);
     }
     if (partition.pendingState != null || topic.hasPendingAssignment(partition)) {
-      return null; // The pending write may remove the joining replica from the assignment.
+      // Defer the ISR change, because the pending ZooKeeper write may remove the joining replica
+      // from the assignment.
+      return null;
     }
     if (partition.stateUnreadable) {
-      // The leader resends its request later, and the write is then attempted again.
+      // The partition's state znode could not be parsed. Return an error and clear the flag, so
+      // that the write is attempted again when the leader resends its request.
       partition.stateUnreadable = false;
       return new IsrChangeResult(ErrorCode.UNKNOWN_SERVER_ERROR, null, -1);
     }

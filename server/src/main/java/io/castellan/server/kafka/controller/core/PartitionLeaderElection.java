@@ -137,7 +137,9 @@ record PartitionLeaderElection(
         : state;
   }
 
-  /** Returns {@code result} with a leader epoch one higher than that of {@code state}. */
+  /**
+   * Returns {@code result} with its leader epoch set to the leader epoch of {@code state} plus one.
+   */
   PartitionStateZnode withNextEpoch(PartitionStateZnode state, PartitionStateZnode result) {
     return new PartitionStateZnode(
         controllerEpoch,

@@ -151,7 +151,7 @@ final class PartitionStateMachine {
         context.config.epoch());
   }
 
-  /** Rewrites the state with a new leader epoch and notifies all replicas. */
+  /** Rewrites the partition state with a new leader epoch and notifies all replicas. */
   void bumpLeaderEpoch(
       ControllerTopicState topic, ControllerPartitionState partition, ControllerOutput output) {
     partition.needsEpochBump = true;
@@ -198,11 +198,13 @@ final class PartitionStateMachine {
       return;
     }
     if (!found.state().equals(partition.pendingState)) {
-      // Another writer stored this state. If only the response to this controller's write had been
-      // lost, the states would be equal.
+      // The stored state differs from the one that this controller tried to write, so another
+      // client wrote it. The two would be equal if the write had succeeded and only its response
+      // had been lost.
       partition.onWriteFailed(true);
-      // A leader that may have lost records must not start under its old leader epoch, so skip
-      // LeaderAndIsr for this state and send only the next one.
+      // If the leader in the stored state may have lost records, it must not start under its old
+      // leader epoch. In that case, send no LeaderAndIsr for the stored state, only for the state
+      // that replaces it.
       partition.changedByLeader = partition.dataLossSuspects.contains(found.state().leader());
     }
     applyStoredState(partition, found.state(), found.version(), output);
@@ -330,7 +332,8 @@ final class PartitionStateMachine {
         continue;
       }
       if (partition.pendingState != null) {
-        // Make sure that the pending state is sent once stored, even if the leader requested it.
+        // If a newly available broker hosts this partition, send LeaderAndIsr once the pending
+        // state is stored. That request is normally omitted for a change that the leader requested.
         partition.changedByLeader &=
             partition.assignment.replicas().stream().noneMatch(brokerIds::contains);
       }

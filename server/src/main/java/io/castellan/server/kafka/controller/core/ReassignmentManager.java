@@ -95,7 +95,8 @@ final class ReassignmentManager {
    */
   private static @Nullable ReassignmentError checkKeepsIsrMember(
       ControllerPartitionState partition, List<Integer> kept) {
-    // The pending state may be stored before the new assignment is.
+    // Check the ISR of the partition state being written as well, because that state may be stored
+    // before the new assignment is.
     for (PartitionStateZnode state : Arrays.asList(partition.state, partition.pendingState)) {
       if (state != null
           && !state.isr().isEmpty()

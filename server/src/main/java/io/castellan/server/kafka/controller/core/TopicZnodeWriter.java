@@ -47,7 +47,9 @@ final class TopicZnodeWriter {
     topic.assignmentsInFlight = Map.of();
     if (version < 0) {
       topic.pendingId = null;
-      return Map.of(); // The znode is read again before the write is retried.
+      // The write hit a version conflict, so nothing was stored. The topic's znode is read again
+      // before the write is retried.
+      return Map.of();
     }
     topic.version = version;
     topic.id = topic.id == null ? topic.pendingId : topic.id;

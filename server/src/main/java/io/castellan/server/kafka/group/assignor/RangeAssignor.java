@@ -104,8 +104,8 @@ public final class RangeAssignor implements ServerSideAssignor {
   }
 
   /**
-   * Returns the current owner of each partition number. The first topic wins if the topics
-   * disagree.
+   * Returns the member that currently owns each partition number of the co-partitioned topics. If
+   * the topics have different owners for a number, the first topic's owner is used.
    */
   private static Map<Integer, String> ownerIds(
       List<Uuid> copartitioned, int count, Map<TopicIdPartition, String> owners) {

@@ -84,7 +84,8 @@ public final class UniformAssignor implements ServerSideAssignor {
       int minQuota) {
     MemberPartitionCountTracker.MemberLoad leastLoaded = loads.leastLoaded(partition.topicId());
     if (leastLoaded == null) {
-      return; // the topic has no subscribers any more
+      // Leave the partition unassigned, because its topic has no subscribers any more.
+      return;
     }
     MemberPartitionCountTracker.MemberLoad rackLocal =
         loads.leastLoaded(

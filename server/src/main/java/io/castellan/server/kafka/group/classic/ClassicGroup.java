@@ -311,7 +311,8 @@ public final class ClassicGroup implements Group {
   private void removeUnsynced(
       List<ClassicGroupMember> unsynced, long nowMs, CoordinatorEffects out) {
     if (unsynced.isEmpty()) {
-      // all members synced; the leader's assignment is stored or being stored
+      // Every member has sent SyncGroup, and the leader's assignment is stored or being stored, so
+      // the rebalance timeout is no longer needed.
       group.rebalanceTimer.cancel();
       return;
     }

@@ -45,7 +45,7 @@ final class ClassicJoinGroupProcessor {
             : JoinGroupValidator.validate(request, options, group);
     if (rejection == ErrorCode.GROUP_MAX_SIZE_REACHED) {
       out.respond(
-          // the empty member id makes the client discard its id
+          // Respond with an empty member id, which makes the client discard the id it had.
           callback, ClassicJoinGroupResult.forError(rejection, ""));
       removeRejectedMember(request.memberId(), nowMs, out);
       return;
@@ -253,8 +253,8 @@ final class ClassicJoinGroupProcessor {
     if (canSkipAssignment) {
       return group.joinResult(member).withSkipAssignment(member.id.equals(group.leaderId));
     }
-    // A client without SkipAssignment support would recompute the assignment if it were the leader,
-    // so report the old leader id.
+    // A client without SkipAssignment support would recompute the assignment if it learned that it
+    // is the leader. Report the old leader's member id, so that the client acts as a follower.
     return group.joinResult(member).asFollowerOf(oldLeaderId == null ? "" : oldLeaderId);
   }
 }

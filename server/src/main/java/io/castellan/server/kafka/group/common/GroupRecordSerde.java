@@ -42,7 +42,8 @@ public final class GroupRecordSerde {
   }
 
   /** Serializes a key or value with its version prefix. */
-  @SuppressWarnings("unchecked") // the runtime class of a record message is exactly T
+  // The cast is safe because the message's runtime class is exactly T.
+  @SuppressWarnings("unchecked")
   public static <T extends Record> byte[] serialize(int version, T message) {
     ByteBuf out = SCRATCH.get().clear();
     out.writeShort(version);
@@ -59,7 +60,8 @@ public final class GroupRecordSerde {
   }
 
   /**
-   * Deserializes a record's value and converts it to a table row.
+   * Deserializes a log record's value and converts it to the in-memory value that a {@link
+   * GroupRecordTable} holds.
    *
    * @param value the value, starting at its version prefix; null for a tombstone, which has no row
    */

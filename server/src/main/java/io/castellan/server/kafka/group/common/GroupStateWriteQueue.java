@@ -38,7 +38,10 @@ public final class GroupStateWriteQueue {
 
   /** Reverts one change. */
   interface Undo {
-    /** Reverts the change and returns the record of the restored row. */
+    /**
+     * Reverts one change to the group's state, and returns the log record that stores the restored
+     * value.
+     */
     CoordinatorRecord run();
   }
 
@@ -62,9 +65,9 @@ public final class GroupStateWriteQueue {
     void run(long nowMs);
   }
 
-  /** Runs after a write, outside any operation. */
+  /** A callback that runs after each log write of the group, outside any operation. */
   public interface WriteCallback {
-    /** Runs the callback. The next batch may already be in flight. */
+    /** Called after a log write completes. The group's next write may already be in flight. */
     void run(long nowMs, CoordinatorEffects out);
   }
 
@@ -91,7 +94,10 @@ public final class GroupStateWriteQueue {
     }
   }
 
-  /** Adds records to the start of the next write, without triggering one. */
+  /**
+   * Queues records to be written at the start of the group's next log write. This call does not
+   * start a write.
+   */
   public void prependToNextWrite(List<CoordinatorRecord> records) {
     records.forEach(this::prependRecord);
   }
@@ -103,10 +109,10 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Returns the tombstones that delete the whole group, including those still queued for rows that
-   * are in the log but not in its tables.
+   * Returns the tombstones that delete the whole group. They include the tombstones still queued
+   * for records that may be in the log but are no longer part of the group's in-memory state.
    *
-   * @param tableTombstones the tombstones for the rows in its tables
+   * @param tableTombstones the tombstones for the group's in-memory state
    */
   public List<CoordinatorRecord> tombstones(List<CoordinatorRecord> tableTombstones) {
     List<CoordinatorRecord> all = new ArrayList<>();
@@ -126,14 +132,14 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Returns whether the log matches the tables, with no write in flight and no records left to
-   * rewrite.
+   * Returns whether the log matches the group's in-memory state, with no write in flight and no
+   * records left to rewrite.
    */
   public boolean isConsistentWithLog() {
     return !writing && recordsToPrepend.isEmpty();
   }
 
-  /** Registers a row change for the current batch. */
+  /** Adds a change of the group's state to the current write batch. */
   void recordChange(CoordinatorRecord record, Undo undo) {
     changes.add(new Change(record, undo));
   }
@@ -188,7 +194,8 @@ public final class GroupStateWriteQueue {
             processBatch(nowMs, next);
           }
           if (closeError == null) {
-            // after the queue is closed, another coordinator may be writing this group
+            // Skip the callback once the queue is closed, because another coordinator may then be
+            // writing this group.
             afterWrite.run(nowMs, next);
           }
         });

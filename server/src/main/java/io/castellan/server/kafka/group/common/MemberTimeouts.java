@@ -27,11 +27,11 @@ public final class MemberTimeouts {
   private final GroupMemberDeadlines sessions = new GroupMemberDeadlines();
   private final GroupMemberDeadlines rebalances = new GroupMemberDeadlines();
 
-  /** Whether a write was rolled back since the sessions were last checked. */
+  /** Whether a failed log write was rolled back since the member sessions were last checked. */
   private boolean rolledBack;
 
   /**
-   * Creates the timeouts, with none running.
+   * Creates the timeout tracker, with no timeout running.
    *
    * @param members the group's members by member id
    */
@@ -44,7 +44,7 @@ public final class MemberTimeouts {
     sessions.set(memberId, deadlineMs);
   }
 
-  /** Cancels both timeouts of a removed member. */
+  /** Cancels the session timeout and the rebalance timeout of a removed member. */
   public void cancelAll(String memberId) {
     sessions.clear(memberId);
     rebalances.clear(memberId);
@@ -68,8 +68,8 @@ public final class MemberTimeouts {
   }
 
   /**
-   * Updates the rebalance timeout after a reconciliation step. It runs only while the member has
-   * something to revoke.
+   * Updates a member's rebalance timeout after a reconciliation step. The timeout runs only while
+   * the member has partitions or tasks to revoke.
    *
    * @param before null if the member has just been loaded
    */
@@ -80,7 +80,8 @@ public final class MemberTimeouts {
     } else if (!after.equals(before)) {
       scheduleRebalanceTimeout(memberId, deadlineMs);
     } else {
-      // The timeout may have fired, with a heartbeat arriving before the member was removed.
+      // Restart the rebalance timeout if it is not running. That happens when it has fired, but a
+      // heartbeat arrived before the member was removed.
       scheduleRebalanceTimeoutIfAbsent(memberId, deadlineMs);
     }
   }
@@ -108,8 +109,9 @@ public final class MemberTimeouts {
   // ---- failed writes ----
 
   /**
-   * Gives a member whose removal was rolled back a short session timeout, unless it has a session.
-   * The member may never send another heartbeat, so this timeout retries the removal.
+   * Schedules another attempt to remove a member whose removal was rolled back, by giving it a
+   * short session timeout unless it has a session. Without that, a member that sends no more
+   * heartbeats would never be removed.
    */
   public void scheduleRemovalRetry(String memberId, long nowMs) {
     sessions.setIfAbsent(memberId, nowMs + RETRY_MS);

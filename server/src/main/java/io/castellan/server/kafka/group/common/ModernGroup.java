@@ -60,7 +60,7 @@ public interface ModernGroup extends Group {
     return false;
   }
 
-  /** Returns whether any of the group's tables has a row. */
+  /** Returns whether the group has any persistent state. */
   boolean hasRecords();
 
   /** Called once the log is loaded. Starts a full session timeout for every member. */

@@ -58,7 +58,8 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
     ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
     String protocolName = group.protocolName();
     if (protocolName != null) {
-      // Without a selected protocol, no member has an assignment yet and all must rejoin.
+      // Members are carried over only if the classic group has selected a protocol. Otherwise no
+      // member has an assignment yet, and all must rejoin.
       for (PersistedClassicGroup.StoredMember member : group.members()) {
         ConsumerProtocol.Subscription subscription =
             ConsumerProtocolSerde.subscription(member.subscription());

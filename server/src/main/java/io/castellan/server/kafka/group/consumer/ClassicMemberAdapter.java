@@ -53,7 +53,8 @@ public final class ClassicMemberAdapter {
             : null;
     if (request.protocols().stream().mapToLong(protocol -> protocol.metadata().size()).sum()
         > MAX_METADATA_BYTES) {
-      // The member's record would be too large to append, which would fail the whole batch.
+      // Reject the join: the member's log record would be too large to append, and the failed
+      // append would also fail the other operations in its batch.
       out.respond(
           callback,
           ClassicJoinGroupResult.forError(ErrorCode.UNKNOWN_SERVER_ERROR, request.memberId()));

@@ -95,8 +95,8 @@ record ConsumerAssignmentReconciler(
             && state == current.state()
             && assigned.equals(current.assigned())
             && revoking.equals(current.pendingRevocation());
-    // While the epoch is unchanged, keep the stored previous epoch: the member may have lost
-    // several responses and still send it.
+    // If the member epoch does not change, keep the stored previous epoch. The member may have lost
+    // several responses and may still send that older epoch.
     int previous = epoch == current.epoch() ? current.previousEpoch() : current.epoch();
     return unchanged
         ? current

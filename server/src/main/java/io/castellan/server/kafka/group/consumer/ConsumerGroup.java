@@ -136,7 +136,7 @@ public final class ConsumerGroup implements ModernGroup {
     return classicMembers;
   }
 
-  // ---- used by operations ----
+  // ---- methods that the group's heartbeat, join and leave operations call ----
 
   void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorEffects out) {
     writeQueue.submit(operation, nowMs, out);
@@ -336,7 +336,8 @@ public final class ConsumerGroup implements ModernGroup {
 
   @Override
   public long wakeAtMs() {
-    // The assignment timer is not needed during a write, whose completion reschedules it.
+    // Ignore the deadline of the next assignor run while a log write is in flight, because the
+    // timer is rescheduled when the write completes.
     return Math.min(
         timeouts.wakeAtMs(), writeQueue.isIdle() ? targetAssigner.wakeAtMs() : Long.MAX_VALUE);
   }
@@ -344,7 +345,8 @@ public final class ConsumerGroup implements ModernGroup {
   @Override
   public void onTime(long nowMs, CoordinatorEffects out) {
     List<String> expired = timeouts.pollExpired(nowMs);
-    // A member that a late heartbeat keeps in the group gets a full rebalance timeout again.
+    // Cancel the rebalance timeouts of the expired members. If a late heartbeat keeps one of them
+    // in the group, it then gets a full rebalance timeout again.
     expired.forEach(timeouts::cancelRebalanceTimeout);
     if (!expired.isEmpty() || targetAssigner.wakeAtMs() <= nowMs) {
       writeQueue.submit(

@@ -82,8 +82,8 @@ final class ConsumerGroupPersistentState {
   }
 
   /**
-   * Removes a member's rows. The member metadata is removed last, because Apache Kafka cannot load
-   * any other order.
+   * Removes a member's records. The member metadata record is removed last, because Apache Kafka
+   * cannot load the tombstones in any other order.
    */
   void removeMember(String memberId) {
     currentAssignments.remove(memberId);
@@ -162,7 +162,10 @@ final class ConsumerGroupPersistentState {
         && regexes.isEmpty();
   }
 
-  /** Returns the records of all rows, except the legacy partition metadata. */
+  /**
+   * Returns the log records of the group's whole state, except the partition metadata record of
+   * brokers before 4.1.
+   */
   List<CoordinatorRecord> records() {
     List<CoordinatorRecord> records = new ArrayList<>(epoch.records());
     records.addAll(members.records());

@@ -57,7 +57,7 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
       }
     }
     if (hasLeftTemporarily()) {
-      // a static member that left temporarily is rejoining, so reset its member epoch
+      // A static member that left temporarily is rejoining, so reset its member epoch.
       tables.currentAssignments.put(memberId, tables.current(memberId).withEpoch(0));
     }
     ConsumerGroupMember before = tables.members.get(memberId);
@@ -100,7 +100,8 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
   @Override
   public void respond(long nowMs, CoordinatorEffects responses) {
     ConsumerGroupMember member = tables.members.get(request.memberId());
-    // A later operation in the batch may have removed the member; reconciling would restore it.
+    // A later operation in the same write batch may have removed the member. Respond with an error
+    // in that case, because reconciling its assignment would add the member back.
     if (rejection != null || member == null || hasLeftTemporarily()) {
       responses.respond(
           callback,

@@ -33,7 +33,8 @@ final class ConsumerLeaveOperation implements GroupCoordinatorOperation {
     } else if (instanceId != null && !currentMemberId.equals(memberId)) {
       rejection = ConsumerGroupMemberValidator.fencedInstance(memberId, instanceId);
     } else if (request.epoch() == ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH) {
-      // The session keeps running, and the assignment is reserved until it expires.
+      // A static member that leaves temporarily keeps its session, and its partitions stay reserved
+      // for it until the session expires.
       ConsumerMemberAssignment current = group.tables.current(memberId);
       group.tables.currentAssignments.put(
           memberId, current.withEpoch(ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH));
@@ -46,7 +47,9 @@ final class ConsumerLeaveOperation implements GroupCoordinatorOperation {
   public void respond(long nowMs, CoordinatorEffects responses) {
     if (rejection == null) {
       group.timeouts.cancelRebalanceTimeout(
-          request.memberId()); // a member that leaves has revoked all its partitions
+          // A member that leaves has revoked all its partitions, so its rebalance timeout no longer
+          // applies.
+          request.memberId());
     }
     responses.respond(
         callback,

@@ -32,8 +32,8 @@ record ConsumerOffsetEpochValidator(
     if (committer.generation() == current.epoch()) {
       return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
     }
-    // A producer that does not support STALE_MEMBER_EPOCH would treat it as fatal instead of
-    // aborting its transaction.
+    // Return ILLEGAL_GENERATION to clients that do not know STALE_MEMBER_EPOCH. An older producer
+    // would treat the unknown error as fatal instead of aborting its transaction.
     ErrorCode stale =
         classic || !committer.supportsEpochErrors()
             ? ErrorCode.ILLEGAL_GENERATION

@@ -53,7 +53,10 @@ final class ConsumerTargetAssignmentUpdater {
     changed = true;
   }
 
-  /** Forces the next update to recheck the topic metadata, after a rollback. */
+  /**
+   * Forces the next update to recheck the topic metadata. Called after a failed log write was
+   * rolled back.
+   */
   void onRollback() {
     lastImage = null;
   }
@@ -65,8 +68,9 @@ final class ConsumerTargetAssignmentUpdater {
       tables.targetEpoch.put(ConsumerGroupPersistentState.INITIAL_TARGET_EPOCH);
     }
     ClusterImage image = context.cluster().get();
-    // At least the offsets topic exists, so an empty image means that the broker has no metadata
-    // yet. Assigning now would revoke all partitions.
+    // Metadata without any topic means that this broker has not received the cluster metadata yet,
+    // because at least __consumer_offsets must exist. Computing an assignment now would revoke all
+    // partitions.
     boolean hasMetadata = !image.topics().isEmpty();
     if (changed || (image != lastImage && hasMetadata)) {
       GroupEpoch epoch = tables.epoch.get();
@@ -132,7 +136,8 @@ final class ConsumerTargetAssignmentUpdater {
             });
     ServerSideAssignor assignor = context.options().assignor(tables.index.preferredAssignor());
     if (assignor == null) {
-      // the preferred assignor has been removed from the config
+      // The members' preferred assignor is no longer in the broker config, so use the default
+      // assignor.
       assignor = context.options().assignors().get(0);
     }
     assignor
@@ -142,8 +147,8 @@ final class ConsumerTargetAssignmentUpdater {
   }
 
   /**
-   * Returns a key that holds only the member's subscription, so that equal subscriptions are
-   * resolved once.
+   * Returns a cache key that holds only the member's subscription, so that members with equal
+   * subscriptions share one lookup of their topics.
    */
   private static ConsumerGroupMember subscriptionKey(ConsumerGroupMember member) {
     return new ConsumerGroupMember(

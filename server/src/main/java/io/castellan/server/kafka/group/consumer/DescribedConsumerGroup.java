@@ -39,7 +39,7 @@ public record DescribedConsumerGroup(
       Set<TopicIdPartition> target,
       boolean classic) {}
 
-  /** Builds the description from the group's tables, with members sorted by id. */
+  /** Builds the description from the group's persistent state, with members sorted by id. */
   static DescribedConsumerGroup of(
       ConsumerGroupPersistentState tables, String state, String assignor) {
     List<Member> members =

@@ -71,7 +71,8 @@ final class GroupProtocolMigration {
    */
   private void revertUpgrade(PersistedClassicGroup stored, long nowMs, CoordinatorEffects out) {
     if (writeQueue.isClosed()) {
-      return; // the group has moved to another coordinator
+      // Do not restore the classic group, because the group has moved to another coordinator.
+      return;
     }
     ClassicGroup classic = context.classicFactory().restore(stored, nowMs);
     shardHandle.replaceWith(classic);

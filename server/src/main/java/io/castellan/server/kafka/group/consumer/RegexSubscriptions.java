@@ -31,8 +31,8 @@ final class RegexSubscriptions {
   private static final int MAX_REGEXES = 200;
 
   /**
-   * The initial backoff for a regular expression whose resolution timed out although it was the
-   * first in its request. The backoff doubles on each further timeout.
+   * The initial backoff for a regular expression that on its own used up the time limit for
+   * matching against topic names. The backoff doubles on each further timeout.
    */
   private static final int INITIAL_BACKOFF_MS = 60_000;
 
@@ -95,7 +95,7 @@ final class RegexSubscriptions {
   }
 
   /**
-   * Starts a resolution if one is due.
+   * Starts matching the subscribed regular expressions against the topic names, if that is due.
    *
    * @param isTopicAuthorized tests whether the requesting member may describe a topic
    */
@@ -148,8 +148,9 @@ final class RegexSubscriptions {
   }
 
   /**
-   * Records which expressions were resolved. The resolution timed out on the first unresolved
-   * expression, which moves to the back of the queue, or is backed off if nothing was resolved.
+   * Records which regular expressions were resolved. If some remain, the time limit was reached
+   * while matching the first of them. That expression moves to the back of the queue or, if no
+   * expression was resolved at all, is retried only after a backoff.
    */
   private void onResolved(Set<String> resolved, long nowMs) {
     unresolved.removeAll(resolved);
@@ -167,7 +168,7 @@ final class RegexSubscriptions {
     }
   }
 
-  /** Returns whether a resolution is in progress. */
+  /** Returns whether regular expressions are currently being matched against the topic names. */
   boolean isResolving() {
     return resolving;
   }

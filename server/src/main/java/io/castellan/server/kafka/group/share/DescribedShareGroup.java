@@ -30,7 +30,7 @@ public record DescribedShareGroup(String state, int epoch, int targetEpoch, List
       List<String> topics,
       Set<TopicIdPartition> assignment) {}
 
-  /** Builds the description from the group's tables, with members sorted by id. */
+  /** Builds the description from the group's persistent state, with members sorted by id. */
   static DescribedShareGroup of(ShareGroupPersistentState tables, String state) {
     List<Member> members =
         tables.members.rows().entrySet().stream()

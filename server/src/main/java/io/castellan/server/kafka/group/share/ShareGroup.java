@@ -371,8 +371,8 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Returns when the next share coordinator request is due. None is sent during a write, whose
-   * completion reschedules the timer.
+   * Returns the time at which the next request to the share coordinator is due. No request is due
+   * while a log write is in flight, because the timer is rescheduled when the write completes.
    */
   private long nextStateSyncMs() {
     return writeQueue.isIdle() ? stateSync.wakeAtMs() : Long.MAX_VALUE;

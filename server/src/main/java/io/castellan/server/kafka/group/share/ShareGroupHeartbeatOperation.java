@@ -89,7 +89,7 @@ final class ShareGroupHeartbeatOperation implements GroupCoordinatorOperation {
     }
     ShareGroupPersistentState tables = group.tables;
     if (tables.members.get(request.memberId()) == null) {
-      // A later operation of the same batch has removed the member.
+      // A later operation in the same write batch has removed the member from the group.
       responses.respond(callback, ShareGroup.unknownMember(request.memberId()));
       return;
     }

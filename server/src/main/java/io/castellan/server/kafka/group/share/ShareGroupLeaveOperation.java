@@ -32,7 +32,8 @@ final class ShareGroupLeaveOperation implements GroupCoordinatorOperation {
       if (group.tables.members.get(memberId) == null) {
         unknownMember = true;
       } else if (callback != null || group.timeouts.isExpired(memberId)) {
-        // An expired member that sent a heartbeat while this operation was queued is kept.
+        // A member whose session expired is removed only if it has not sent a heartbeat while this
+        // operation was queued.
         group.removeMember(memberId);
       }
     }
@@ -56,7 +57,8 @@ final class ShareGroupLeaveOperation implements GroupCoordinatorOperation {
     if (callback != null) {
       out.respond(callback, ShareHeartbeatResult.forError(error, null));
     }
-    // The rollback restored the members, which may never send another heartbeat.
+    // The failed write was rolled back, which restored these members. Schedule another removal,
+    // because they may never send another heartbeat.
     memberIds.forEach(memberId -> group.timeouts.scheduleRemovalRetry(memberId, appliedMs));
   }
 }

@@ -67,8 +67,8 @@ final class ShareGroupPersistentState {
   }
 
   /**
-   * Removes a member's rows. The member metadata is removed last, because Apache Kafka cannot load
-   * any other order.
+   * Removes a member's records. The member metadata record is removed last, because Apache Kafka
+   * cannot load the tombstones in any other order.
    */
   void removeMember(String memberId) {
     currentAssignments.remove(memberId);
@@ -109,7 +109,8 @@ final class ShareGroupPersistentState {
                   ShareGroupRecord.States.class,
                   ShareGroupRecordSerde::statePartitionMetadata));
       default -> {
-        // Record type 9 predates the final version of the protocol and is obsolete.
+        // Ignore the obsolete share group partition metadata record (type 9), which predates the
+        // final version of the protocol.
       }
     }
   }

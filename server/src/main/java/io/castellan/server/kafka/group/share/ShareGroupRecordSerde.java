@@ -110,8 +110,9 @@ final class ShareGroupRecordSerde {
   }
 
   /**
-   * Serializes the state partition metadata. The record has no partition list for deleting topics,
-   * so their partitions are stored with the initializing topics, which Apache Kafka also handles.
+   * Serializes the record that tracks which partitions have share state. The record format has no
+   * partition list for topics that are being deleted, so their partitions are stored in the list of
+   * initializing topics, which Apache Kafka can also load.
    */
   static CoordinatorRecord statePartitionMetadata(
       String groupId, @Nullable ShareStatePartitionMetadata row) {

@@ -6,7 +6,7 @@ import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Updates a share group's state partition metadata. */
+/** Updates a share group's record of which partitions have state in the share coordinator. */
 final class SharePartitionMetadataUpdateOperation implements GroupCoordinatorOperation {
   private final ShareGroup group;
   private final Supplier<ErrorCode> update;

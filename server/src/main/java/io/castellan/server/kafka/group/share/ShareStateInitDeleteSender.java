@@ -27,9 +27,9 @@ final class ShareStateInitDeleteSender {
   private long nextAttemptMs;
 
   /**
-   * The state epoch of the pending initialization; 0 if there is none. Retries reuse it, because
-   * with a higher epoch a delayed request would count as a new initialization and reset the
-   * progress made since.
+   * The state epoch of the pending initialization; 0 if there is none. Retries reuse this epoch.
+   * With a higher one, a delayed request would count as a new initialization and reset the progress
+   * that consumers have made in the meantime.
    */
   private int initStateEpoch;
 
@@ -81,7 +81,8 @@ final class ShareStateInitDeleteSender {
   }
 
   /**
-   * Handles an initialization result and returns whether the state partition metadata must change.
+   * Handles the result of initializing share partition state, and returns whether the group's
+   * record of initialized partitions must be updated.
    */
   boolean onStateInitialized(Set<TopicIdPartition> partitions) {
     ShareStatePartitionMetadata after = stateMetadata().markInitialized(partitions);
@@ -91,7 +92,10 @@ final class ShareStateInitDeleteSender {
     return onProgress(after);
   }
 
-  /** Handles a deletion result and returns whether the state partition metadata must change. */
+  /**
+   * Handles the result of deleting share partition state, and returns whether the group's record of
+   * partitions being deleted must be updated.
+   */
   boolean onStateDeleted(Set<TopicIdPartition> partitions) {
     deleteFailed =
         !partitions.containsAll(ShareStatePartitionMetadata.partitions(stateMetadata().deleting()));
@@ -100,7 +104,9 @@ final class ShareStateInitDeleteSender {
 
   private boolean onProgress(ShareStatePartitionMetadata after) {
     if (after.equals(stateMetadata())) {
-      return false; // no progress, so the request is sent again after the backoff
+      // The result changed nothing, so the request to the share coordinator is sent again after the
+      // backoff.
+      return false;
     }
     nextAttemptMs = 0;
     return true;

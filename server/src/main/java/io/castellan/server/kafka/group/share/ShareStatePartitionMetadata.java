@@ -88,8 +88,8 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy in which each initializing topic is initialized if all its partitions are in the
-   * given set.
+   * Returns a copy in which a topic moves from initializing to initialized if all of its
+   * initializing partitions are in the given set.
    */
   ShareStatePartitionMetadata markInitialized(Set<TopicIdPartition> partitions) {
     ShareStatePartitionMetadata after = this;
@@ -129,7 +129,10 @@ record ShareStatePartitionMetadata(
     return after;
   }
 
-  /** Returns a copy without the deleting topics whose partitions are all in the given set. */
+  /**
+   * Returns a copy from which a topic that is being deleted is removed if all of its partitions are
+   * in the given set.
+   */
   ShareStatePartitionMetadata markDeleted(Set<TopicIdPartition> partitions) {
     Map<Uuid, TopicPartitions> remaining = new TreeMap<>(deleting);
     remaining

@@ -40,7 +40,10 @@ final class ShareTargetAssignmentUpdater {
     changed = true;
   }
 
-  /** Forces the next update to recheck the topic metadata, after a rollback. */
+  /**
+   * Forces the next update to recheck the topic metadata. Called after a failed log write was
+   * rolled back.
+   */
   void onRollback() {
     lastImage = null;
   }
@@ -48,8 +51,9 @@ final class ShareTargetAssignmentUpdater {
   /** Updates the group epoch and the target assignment. */
   void update(long nowMs) {
     ClusterImage image = cluster.get();
-    // At least the offsets topic exists, so an empty image means that the broker has no metadata
-    // yet. Assigning now would revoke all partitions.
+    // Metadata without any topic means that this broker has not received the cluster metadata yet,
+    // because at least __consumer_offsets must exist. Computing an assignment now would revoke all
+    // partitions.
     boolean hasMetadata = !image.topics().isEmpty();
     if (changed || (!image.equals(lastImage) && hasMetadata)) {
       Set<String> topics = tables.subscribedTopics();

@@ -44,8 +44,8 @@ final class ConfiguredStreamsTopologyCache {
   }
 
   /**
-   * Returns whether the broker has received topic metadata. At least the offsets topic exists, so
-   * an empty image means that it has not.
+   * Returns whether this broker has received the cluster's topic metadata. Metadata without any
+   * topic means that it has not, because at least {@code __consumer_offsets} must exist.
    */
   boolean hasMetadata() {
     return !cluster.get().topics().isEmpty();

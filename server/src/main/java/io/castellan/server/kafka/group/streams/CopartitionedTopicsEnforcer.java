@@ -69,7 +69,8 @@ final class CopartitionedTopicsEnforcer {
     if (new HashSet<>(authoritative.values()).size() > 1) {
       SortedMap<String, Integer> reportedTopics = new TreeMap<>(authoritative);
       if (sources.isEmpty()) {
-        // without source topics, the error message lists all repartition topics
+        // If the copartition group has no source topics, the error message lists all of its
+        // repartition topics.
         reportedTopics.putAll(flexible);
       }
       return "Following topics do not have the same number of partitions: [" + reportedTopics + "]";

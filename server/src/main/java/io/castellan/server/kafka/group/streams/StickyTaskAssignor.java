@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 final class StickyTaskAssignor {
   static final String NAME = "sticky";
 
-  /** Orders tasks by partition first, so that each subtopology is spread across members. */
+  /**
+   * Orders tasks by partition number first, so that the tasks of each subtopology are spread across
+   * members.
+   */
   private static final Comparator<TaskId> BY_PARTITION =
       Comparator.comparingInt(TaskId::partition).thenComparing(TaskId::subtopology);
 
@@ -47,7 +50,10 @@ final class StickyTaskAssignor {
       Map<TaskId, Long> offsets,
       List<String> tags) {}
 
-  /** A member that has local state for a task. Greater progress means less to restore. */
+  /**
+   * A member that has local state for a task. The higher its progress value, the less state it
+   * would have to restore.
+   */
   private record LocalState(Member member, long progress) {
     static final long STANDBY = Long.MAX_VALUE;
     static final long ACTIVE = STANDBY - 1;
@@ -213,8 +219,8 @@ final class StickyTaskAssignor {
   }
 
   /**
-   * Adds standbys on members whose local state has at least the given progress, up to the limit,
-   * and returns how many were added.
+   * Adds up to {@code maxCount} standby tasks on members whose local state for the task has at
+   * least the given progress. Returns the number added.
    */
   private int addStandbysOnMembersWithState(TaskId task, int maxCount, long progress) {
     int count = 0;
@@ -262,8 +268,9 @@ final class StickyTaskAssignor {
   }
 
   /**
-   * Moves standbys from loaded to idle members, newest first because those have no state to lose.
-   * Terminates because every move reduces the imbalance.
+   * Moves standby tasks from more loaded to less loaded members. The most recently added standbys
+   * move first, because they have no local state to lose. The loop terminates because every move
+   * reduces the imbalance.
    */
   private void balanceStandbys() {
     boolean moved = true;

@@ -411,7 +411,7 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   @Test
-  void restoresAddedReplicaAfterCancellationWhenOtherIsrMembersAreOffline() {
+  void cancelledReassignmentKeepsAddedReplicaIfItIsOnlyLiveIsrMember() {
     start(brokers(1, 2, 4), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);
@@ -479,8 +479,8 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   /**
-   * If the second write dropped the first reassignment from the topic's znode, the next controller
-   * would not know about it.
+   * Two partitions of one topic are reassigned in turn. If the second write of the topic's znode
+   * dropped the first reassignment, the next controller would not know about it.
    */
   @Test
   void secondAssignmentWritePreservesFirstReassignment() {
@@ -629,7 +629,7 @@ final class ControllerIsrAndReassignmentTest {
     assertEquals(List.of(), lastOutput.writes());
   }
 
-  /** Returns the partition image that the last event published. */
+  /** Returns the partition metadata that the controller published for the last event. */
   private PartitionImage publishedPartition() {
     return requireNonNull(lastOutput.delta().topics().get("t")).partitions().get(0);
   }

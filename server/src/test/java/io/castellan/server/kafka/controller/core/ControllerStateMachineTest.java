@@ -139,7 +139,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void sendsExistingStateAfterFailoverWithoutWriting() {
+  void newControllerSendsExistingPartitionStatesWithoutWritingToZooKeeper() {
     TopicZkSnapshot existing = topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
     ControllerOutput output = start(brokers(1, 2), List.of(existing));
     assertTrue(output.writes().isEmpty());
@@ -226,7 +226,7 @@ final class ControllerStateMachineTest {
 
   /** Covers unclean shutdown handling (KIP-966). */
   @Test
-  void skipsLastIsrMemberAfterUncleanShutdown() {
+  void doesNotElectLastIsrMemberAfterItsUncleanShutdown() {
     minIsr = 2;
     PartitionStateZnode lastIsrMember = state(1, 5, 1).withEligible(List.of(2, 3));
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), lastIsrMember, 12)));
@@ -274,10 +274,11 @@ final class ControllerStateMachineTest {
   }
 
   /**
-   * The previous controller may have stopped before it acted on a broker's possible-data-loss flag.
+   * A broker's registration reports that it may have lost records, and the previous controller may
+   * have stopped before it acted on that report.
    */
   @Test
-  void newControllerActsOnPossibleDataLossFlag() {
+  void newControllerHandlesBrokerThatReportedPossibleDataLoss() {
     minIsr = 2;
     Map<Integer, BrokerImage> brokers = brokers(1, 2);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
@@ -292,7 +293,7 @@ final class ControllerStateMachineTest {
    * Before KIP-497, leaders write the ISR to ZooKeeper themselves and notify the controller later.
    */
   @Test
-  void stillRemovesReplicaWithPossibleDataLossAfterVersionConflict() {
+  void removesReplicaWithPossibleDataLossFromIsrDespiteZnodeVersionConflict() {
     Map<Integer, BrokerImage> brokers = brokers(1, 2, 3);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
     start(brokers, List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
@@ -304,7 +305,7 @@ final class ControllerStateMachineTest {
 
   /** Without an epoch bump, the leader would ignore the added replica forever. */
   @Test
-  void stillBumpsEpochForReassignmentAfterVersionConflict() {
+  void bumpsLeaderEpochForReassignmentDespiteZnodeVersionConflict() {
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
     applyToImage(controller.onReassignment(T0, List.of(1, 3)));
     applyToImage(controller.onTopicWritten("t", 1));
@@ -314,7 +315,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void stillElectsPreferredLeaderAfterVersionConflict() {
+  void electsPreferredLeaderDespiteZnodeVersionConflict() {
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(2, 5, 2, 1), 12)));
     applyToImage(controller.onElection(ElectionType.PREFERRED, List.of(T0)));
     assertEquals(
@@ -328,7 +329,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void reconcilesChangesThatArriveWhileWriteIsInFlight() {
+  void electsAnotherLeaderIfNewLeaderFailsWhileElectionIsBeingStored() {
     start(
         brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
     applyToImage(controller.onBrokersChanged(brokers(2, 3)));
@@ -375,7 +376,7 @@ final class ControllerStateMachineTest {
    * LeaderAndIsr request.
    */
   @Test
-  void includesPartitionsWithPendingElectionInFirstLeaderAndIsrToNewBroker() {
+  void firstLeaderAndIsrToNewBrokerIncludesPartitionsAwaitingElection() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     ControllerOutput output = applyToImage(controller.onBrokersChanged(brokers(1, 2)));
     assertEquals(
@@ -397,7 +398,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void adoptsExistingStateOnCreateConflict() {
+  void adoptsStoredPartitionStateIfNewPartitionsZnodeAlreadyExists() {
     start(brokers(1, 2), List.of());
     applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
     ControllerOutput output =

@@ -44,7 +44,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void keepsOnlyLatestUpdateAndPreservesIsNewFlag() {
+  void newerPartitionUpdateReplacesQueuedOneButKeepsItsIsNewFlag() {
     queue.add(leaderAndIsr(T0, 3, true));
     queue.add(leaderAndIsr(T0, 4, false));
     queue.add(topic(3), List.of(partition(3)));
@@ -59,7 +59,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void sendsOnlyChangedPartitionsUnlessAllChanged() {
+  void updateMetadataContainsOnlyChangedPartitions() {
     TopicImage both = new TopicImage("t", Uuid.ZERO, List.of(partition(3), PARTITION_1));
     queue.add(both, List.of(PARTITION_1));
     assertEquals(
@@ -127,7 +127,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void sendsFullMetadataFirstAndInterleavesUnchangedStates() {
+  void sendsFullMetadataFirstThenAlternatesChangedAndUnchangedPartitionStates() {
     queue.addFullMetadata(List.of(topic(3)));
     for (int i = 0; i < 2 * ControllerToBrokerQueue.MAX_UNCHANGED_STATES_PER_REQUEST; i++) {
       queue.addUnchangedState(leaderAndIsr(new TopicPartition("u", i), 3, false));

@@ -1,6 +1,9 @@
 package io.castellan.server.kafka.controller.core;
 
-/** A safeguard that is disabled on purpose, to check that the simulation detects the result. */
+/**
+ * A safeguard that is disabled on purpose, to check that the simulation detects the resulting
+ * failure.
+ */
 enum KafkaClusterSimulationBug {
   /** All safeguards are enabled. */
   NONE,

@@ -60,9 +60,9 @@ final class KafkaClusterSimulationTest {
   }
 
   /**
-   * Checks the simulation itself: for each disabled safeguard, some seed must fail. Most fail
-   * early, but a stale controller's requests usually match those of the new one, so that case needs
-   * many seeds.
+   * Checks the simulation itself: for each disabled safeguard, at least one seed must fail. Most
+   * safeguards need only a few seeds. The check against stale controllers needs many, because a
+   * stale controller usually sends the same requests as the new one.
    */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
@@ -224,7 +224,8 @@ final class KafkaClusterSimulationTest {
       for (int partition = 0; partition < 2; partition++) {
         partitions.put(partition, TopicZnode.Assignment.of(randomReplicas()));
       }
-      // Topic names are reused, so that leftovers of a deleted topic would affect its successor.
+      // Topic names are reused, so that the simulation detects any state of a deleted topic that
+      // leaks into a new topic with the same name.
       String name = "t" + ++createdTopicCount % 3;
       Uuid id = new Uuid(9, zooKeeper.nextZxid());
       if (zooKeeper.createTopic(name, new TopicZnode(new TreeMap<>(partitions), id))) {

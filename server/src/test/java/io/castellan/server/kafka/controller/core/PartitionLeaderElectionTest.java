@@ -14,7 +14,7 @@ final class PartitionLeaderElectionTest {
   private static final List<Integer> REPLICAS = List.of(2, 0, 1);
 
   @Test
-  void noRuleChangesAStableState() {
+  void electionRulesNeverChangePartitionStateReportedAsStable() {
     int stableCount = 0;
     for (List<Integer> online : subsets()) {
       for (List<Integer> notShuttingDown : subsets()) {
@@ -43,7 +43,10 @@ final class PartitionLeaderElectionTest {
     }
   }
 
-  /** Returns the result of reconciling a state when no election or epoch bump is pending. */
+  /**
+   * Applies the leader election and ISR rules to a partition state, as the controller does when no
+   * requested election or leader epoch bump is pending.
+   */
   private static PartitionStateZnode applyAllRules(
       PartitionLeaderElection election, PartitionStateZnode state, int minIsr) {
     PartitionStateZnode withCurrentElr =

@@ -136,7 +136,9 @@ final class SimulatedController {
   /** Handles a leader's ISR change request. */
   void alterPartition(IsrChangeRequest request, long brokerEpoch, Consumer<IsrChangeResult> done) {
     if (!isActive() || stateMachine.brokerEpoch(request.leader()) != brokerEpoch) {
-      return; // The leader retries, possibly with another controller.
+      // Drop the request without a response. The leader will retry, possibly with another
+      // controller.
+      return;
     }
     @Nullable IsrChangeResult[] result = new IsrChangeResult[1];
     execute(
@@ -350,7 +352,8 @@ final class SimulatedController {
           if (result.length == 0) {
             stop();
           } else if (!stopped) {
-            @SuppressWarnings("unchecked") // The element is the result of the write.
+            // The cast is safe because the array's only element is the result of the write.
+            @SuppressWarnings("unchecked")
             T value = (T) result[0];
             done.accept(value);
           }

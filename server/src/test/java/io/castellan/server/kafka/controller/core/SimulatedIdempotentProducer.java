@@ -17,8 +17,8 @@ final class SimulatedIdempotentProducer {
   private static final int TIMEOUT_MS = 60;
 
   /**
-   * The limit of this producer's record values. Records of non-idempotent producers have larger
-   * values.
+   * The upper bound of this producer's record values, which also serve as sequence numbers. Records
+   * of non-idempotent producers have larger values.
    */
   private static final long MAX_SEQUENCE = 1_000_000;
 
@@ -131,7 +131,7 @@ final class SimulatedIdempotentProducer {
    */
   void verify(@Nullable SimulatedPartitionReplica leader) {
     if (leader == null || !leader.topicId.equals(topicId)) {
-      return; // The topic was deleted.
+      return; // The topic was deleted, so there is nothing to verify.
     }
     List<Long> written =
         leader.log.entries().stream()

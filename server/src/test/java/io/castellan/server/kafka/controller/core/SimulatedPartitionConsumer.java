@@ -55,7 +55,8 @@ final class SimulatedPartitionConsumer {
         1,
         POLL_MS,
         () -> {
-          // Any replica of a topic marked for deletion may already be gone.
+          // Skip a topic that is marked for deletion, because any of its replicas may already be
+          // deleted.
           if (!zooKeeper.invariants.recordsLost
               && !zooKeeper.deleteRequests.contains(partition.topic())) {
             List<SimulatedBroker> candidates =
@@ -107,7 +108,7 @@ final class SimulatedPartitionConsumer {
   /** Checks that the consumer has read exactly the records visible at its isolation level. */
   void verify(@Nullable SimulatedPartitionReplica leader) {
     if (leader == null || !leader.topicId.equals(topicId)) {
-      return; // The topic was deleted.
+      return; // The topic was deleted, so there is nothing to verify.
     }
     List<Long> expected =
         leader.log.entries().stream()

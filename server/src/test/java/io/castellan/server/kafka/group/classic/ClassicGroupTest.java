@@ -200,7 +200,7 @@ class ClassicGroupTest {
   void removesMembersThatMissRebalanceTimeout() {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
-    advanceTime(90); // heartbeats keep the leader's session alive
+    advanceTime(90); // Heartbeats keep the group leader's session alive.
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
     advanceTime(90);
     group.heartbeat(leader.memberId(), null, leader.generation(), nowMs);
@@ -217,7 +217,8 @@ class ClassicGroupTest {
   void expiresIdleMembersButNotMembersAwaitingJoin() {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
-    advanceTime(101); // the leader's session expires, which completes the new member's join
+    // The group leader's session expires, which completes the new member's join.
+    advanceTime(101);
     assertEquals(ErrorCode.NONE, second.get().error());
     assertEquals(
         ErrorCode.UNKNOWN_MEMBER_ID,
@@ -273,7 +274,7 @@ class ClassicGroupTest {
                 "", "i", "c", "/h", 60_000, 0, "consumer", range, false, true));
     sync(join(other.memberId()).get(), Map.of());
     syncStatic(shortTimeout.get(), "i", Map.of());
-    nowMs += 100; // the other member's session expires
+    nowMs += 100; // Advance time until the dynamic member's session expires.
     group.onTime(nowMs, new CoordinatorEffects());
     assertEquals(ClassicGroupState.PREPARING_REBALANCE, group.state());
     assertTrue(group.wakeAtMs() > nowMs);

@@ -30,11 +30,12 @@ class GroupStateWriteQueueTest {
   }
 
   /**
-   * If responses did not wait for the repair, the next coordinator could load records that were
-   * rolled back in memory.
+   * A write that timed out may still have reached the log. If responses did not wait until the
+   * rolled-back state is rewritten, the next coordinator could load changes that this one has
+   * undone.
    */
   @Test
-  void delaysResponsesAfterWriteTimeoutUntilRolledBackRowsAreRewritten() {
+  void delaysResponsesAfterWriteTimeoutUntilPreviousStateIsRewritten() {
     submit("put", "1");
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);
     submit("look", null);
@@ -55,9 +56,9 @@ class GroupStateWriteQueueTest {
   }
 
   /**
-   * Submits an operation.
+   * Submits an operation to the write queue.
    *
-   * @param value the value it writes; null for a read-only operation
+   * @param value the value that the operation writes; null for a read-only operation
    */
   private void submit(String name, @Nullable String value) {
     GroupCoordinatorOperation operation =

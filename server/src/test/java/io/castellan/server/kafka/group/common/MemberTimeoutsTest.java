@@ -53,7 +53,7 @@ class MemberTimeoutsTest {
   }
 
   @Test
-  void expirySkipsMembersThatSentHeartbeatOrLeftWhileItWasQueued() {
+  void queuedExpirySkipsMembersThatHaveSinceSentHeartbeatOrLeft() {
     List.of("left", "renewed", "silent").forEach(memberId -> join(memberId, 100));
     List<String> removed = new ArrayList<>();
     GroupCoordinatorOperation expiry =
@@ -68,11 +68,12 @@ class MemberTimeoutsTest {
   }
 
   @Test
-  void retriesRemovalOfRestoredMemberOneSecondAfterRollback() {
+  void retriesMemberRemovalOneSecondAfterItWasRolledBack() {
     join("live", 10_000);
     join("restored", 100);
     assertEquals(List.of("restored"), timeouts.pollExpired(100));
-    timeouts.onWritten(200); // a write without a rollback schedules no removal
+    // This write was not rolled back, so it must not schedule a member removal.
+    timeouts.onWritten(200);
 
     timeouts.onRollback();
     timeouts.onWritten(500);

@@ -30,8 +30,8 @@ class ConsumerGroupSimulationTest {
   }
 
   /**
-   * Returns the default seeds plus those in which an upgrade fails and the first write that repairs
-   * the log also fails.
+   * Returns the default random seeds, plus seeds known to make both a group upgrade and the first
+   * write that repairs the log fail.
    */
   static LongStream mixedSeeds() {
     return LongStream.concat(seeds(), LongStream.of(108, 373, 805, 956)).distinct();

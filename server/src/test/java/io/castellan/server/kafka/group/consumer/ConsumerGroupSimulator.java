@@ -62,10 +62,13 @@ final class ConsumerGroupSimulator {
   final ConsumerGroupSimulationBug injectedBug;
   long nowMs = 1_000_000;
 
-  /** The number of expressions that one resolution handles before it times out. */
+  /**
+   * The number of regular expressions that one simulated resolution request matches against the
+   * topics before it times out.
+   */
   int regexResolutionLimit = Integer.MAX_VALUE;
 
-  /** An expression on which every resolution times out. */
+  /** A regular expression whose matching against the topics always times out. */
   String stuckRegex = "-";
 
   int assignmentIntervalMs = ConsumerGroupOptions.INTERVAL_BY_GROUP_SIZE;
@@ -87,7 +90,10 @@ final class ConsumerGroupSimulator {
   private final List<Runnable> pendingResolutions = new ArrayList<>();
   private ClusterImage image = ClusterImage.empty("c");
 
-  /** The metadata that the broker sees; null if it is up to date. */
+  /**
+   * The outdated cluster metadata that the broker sees; null if the broker's metadata is up to
+   * date.
+   */
   private @Nullable ClusterImage brokerImage;
 
   private int suffix;
@@ -178,7 +184,7 @@ final class ConsumerGroupSimulator {
             GroupKind.CONSUMER, (id, shardHandle) -> new ConsumerGroup(id, context, shardHandle)));
   }
 
-  /** Resolves an expression to the topics whose names are substrings of it. */
+  /** Simulates regex matching: a topic matches if its name is a substring of the expression. */
   private final class FakeRegexResolver implements TopicRegexResolver {
     @Override
     public boolean isValid(String regex) {

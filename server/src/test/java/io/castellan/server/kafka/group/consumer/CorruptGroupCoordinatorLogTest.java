@@ -49,7 +49,7 @@ class CorruptGroupCoordinatorLogTest {
               ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), 1);
           replayed++;
         } catch (RuntimeException e) {
-          // the shard runtime skips unreadable records
+          // Skip the unreadable record, as the coordinator runtime does.
         }
       }
       try {

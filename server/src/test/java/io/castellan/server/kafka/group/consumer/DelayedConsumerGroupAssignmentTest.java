@@ -43,7 +43,8 @@ class DelayedConsumerGroupAssignmentTest {
     SimulatedKip848Consumer fourth = member("m4", List.of("a"), "");
     third.step();
     simulator.advanceTime(0);
-    fourth.step(); // within the assignment interval, so no new assignment is computed
+    // This member joins within the assignment interval, so no new assignment is computed yet.
+    fourth.step();
     simulator.advanceTime(0);
     assertTrue(group().targetAssigner.isStale());
 
@@ -79,7 +80,7 @@ class DelayedConsumerGroupAssignmentTest {
   }
 
   @Test
-  void resolvesAllRegexesWhenResolutionsTimeOut() {
+  void eventuallyResolvesAllRegexesEvenIfEachAttemptTimesOutPartway() {
     List<SimulatedKip848Consumer> members =
         List.of(
             member("m1", List.of(), "a"),
@@ -90,7 +91,8 @@ class DelayedConsumerGroupAssignmentTest {
     simulator.regexResolutionLimit = 1;
     simulator.setPartitionCount("c", 1);
 
-    long untilMs = simulator.nowMs + 60_000; // well before the periodic regex refresh
+    // Stop well before the periodic regex refresh, so that the test does not depend on it.
+    long untilMs = simulator.nowMs + 60_000;
     while (simulator.nowMs < untilMs) {
       members.forEach(SimulatedKip848Consumer::step);
       simulator.step();

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consumers of topic a whose requests are scripted by a test. The log replay is verified after each
- * request.
+ * A fixture in which a test sends each request of the consumers of topic "a" explicitly. After each
+ * request, it checks that replaying the log gives the coordinator's state.
  */
 final class ScriptedConsumerGroupFixture {
   static final int REBALANCE_MS = 10_000;
@@ -30,7 +30,7 @@ final class ScriptedConsumerGroupFixture {
   final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
 
-  /** All four partitions of topic a. */
+  /** All four partitions of the test topic "a". */
   final Set<TopicIdPartition> allPartitions =
       ConsumerProtocolSerde.toTopicIdPartitions(
           List.of(new ConsumerProtocol.TopicPartitions("a", List.of(0, 1, 2, 3))),

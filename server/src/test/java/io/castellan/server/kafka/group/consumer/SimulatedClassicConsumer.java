@@ -87,7 +87,8 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       join();
     } else if (!assignedPartitionCounts.isEmpty()
         && !assignedPartitionCounts.equals(partitionCounts())) {
-      rejoin(); // the leader rebalances when partition counts change
+      // The group leader triggers a rebalance when the partition count of a topic changes.
+      rejoin();
     } else {
       heartbeat();
     }
@@ -211,7 +212,8 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
         String assignee = members.get(next++ % members.size()).memberId();
         String owner = owners.getOrDefault(new TopicIdPartition(topicId, partition), assignee);
         if (owner.equals(assignee)) {
-          // a partition that another member owns is left unassigned until that member revokes it
+          // A partition that another member still owns stays unassigned until that member revokes
+          // it.
           partitionsByMember
               .computeIfAbsent(assignee, member -> new ArrayList<>())
               .add(new ConsumerProtocol.TopicPartitions(topic, List.of(partition)));
@@ -283,7 +285,8 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       ownedPartitions.addAll(assigned);
       nextMs = simulator.nowMs + HEARTBEAT_MS;
       if (!assigned.containsAll(claimed)) {
-        // rejoin, so that the next rebalance gives the revoked partitions to other members
+        // The new assignment revoked some partitions. Rejoin, so that the next rebalance gives them
+        // to other members.
         rejoin();
       }
     } else {
@@ -331,7 +334,9 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
         onError(error);
         rejoin();
       }
-      default -> {} // the client rediscovers the coordinator
+      // After any other error, a real client only looks up the coordinator again, so there is
+      // nothing to simulate.
+      default -> {}
     }
   }
 

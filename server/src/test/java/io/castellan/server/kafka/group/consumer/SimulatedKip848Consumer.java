@@ -57,7 +57,8 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
   public void step() {
     checkSessionTimeout();
     if (awaitingResponse && simulator.nowMs - requestSentMs > ConsumerGroupSimulator.HEARTBEAT_MS) {
-      awaitingResponse = false; // the response was lost
+      // No response arrived within a heartbeat interval, so treat it as lost.
+      awaitingResponse = false;
       sendFullRequest = true;
     }
     if (!awaitingResponse && simulator.nowMs >= nextMs) {
@@ -78,7 +79,8 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
     int number = ++requestNumber;
     boolean joins = epoch == 0;
     if (isLost()) {
-      // the connection drops after the request is delivered, and the client retries
+      // Simulate a connection that drops after the request is delivered, so that the client sends
+      // the request again.
       ConsumerHeartbeatRequest firstAttempt = heartbeat(sendFullRequest);
       simulator.withGroup(
           (group, out) -> group.heartbeat(firstAttempt, lostResponse -> {}, simulator.nowMs, out),
@@ -150,7 +152,8 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
       reportedPartitions.clear();
       reportedPartitions.addAll(assignment);
       sendFullRequest = true;
-      nextMs = simulator.nowMs; // acknowledge the assignment immediately
+      // Send the next heartbeat immediately, to acknowledge the new assignment.
+      nextMs = simulator.nowMs;
     }
   }
 

@@ -38,7 +38,9 @@ class StaticMembershipTest {
   @Test
   void heartbeatInSameBatchAsTemporaryLeaveDoesNotCancelTheLeave() {
     int epoch = fixture.join("m", "i").epoch();
-    fixture.send("other", null, 0, Set.of()); // keeps a write in flight
+    // This join keeps a log write in flight, so that the next two requests are processed in one
+    // batch.
+    fixture.send("other", null, 0, Set.of());
     fixture.send("m", "i", epoch, Set.of());
     fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
 
@@ -46,7 +48,7 @@ class StaticMembershipTest {
   }
 
   @Test
-  void rejectsJoinWithUnreleasedInstanceId() {
+  void rejectsJoinWithInstanceIdThatAnotherMemberStillUses() {
     int epoch = fixture.join("m", "i").epoch();
     assertEquals(ErrorCode.UNRELEASED_INSTANCE_ID, fixture.join("twin", "i").error());
     simulator.failOver();

@@ -203,7 +203,7 @@ class ShareGroupCoordinatorTest {
     completeAppend(ErrorCode.NONE);
     heartbeat("b", 0);
     completeAppend(ErrorCode.NONE);
-    // a broker that has just started has no topic metadata
+    // Simulate a broker that has just started and has no topic metadata yet.
     cluster = ClusterImage.empty("c");
 
     heartbeat("b", -1);
@@ -236,7 +236,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void groupTombstonesIncludeRecordsOfJoinWhoseAppendTimedOut() {
+  void deletingGroupAlsoDeletesRecordsThatTimedOutJoinMayHaveWritten() {
     heartbeat("a", 0);
     Set<Bytes> keys = keys(appends.element().records());
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);
@@ -250,11 +250,12 @@ class ShareGroupCoordinatorTest {
    * the append completion.
    */
   @Test
-  void timerIsNotDueWhileWriteIsInFlight() {
+  void groupTimerDoesNotFireWhileLogWriteIsInFlight() {
     heartbeat("a", 0);
     completeAppend(ErrorCode.NONE);
     heartbeat("b", 0);
-    advanceTime(SESSION_MS); // the initialization request gets no response
+    // Time passes without a response to the request that initializes the share partition state.
+    advanceTime(SESSION_MS);
     assertTrue(group.wakeAtMs() > nowMs);
     completeAppend(ErrorCode.NONE);
     completeAppend(ErrorCode.NONE);

@@ -40,7 +40,7 @@ class ShareGroupSimulationTest {
       } else if (roll < 6 && !members.isEmpty()) {
         members.remove(simulator.random.nextInt(members.size())).leave();
       } else if (roll == 6 && !members.isEmpty()) {
-        // the member crashes without leaving
+        // Simulate a member that crashes without leaving the group.
         members.remove(simulator.random.nextInt(members.size()));
       } else if (roll == 7 && simulator.partitionCount() < MAX_PARTITIONS) {
         simulator.addPartition();

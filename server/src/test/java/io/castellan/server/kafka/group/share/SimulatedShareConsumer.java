@@ -36,7 +36,8 @@ final class SimulatedShareConsumer {
       return;
     }
     if (isLost()) {
-      // the connection drops after the request is delivered, and the client retries
+      // Simulate a connection that drops after the request is delivered, so that the client sends
+      // the request again.
       simulator.withGroup(
           (group, out) -> group.heartbeat(heartbeat, lostResponse -> {}, simulator.nowMs, out),
           epoch == 0);
