@@ -13,7 +13,7 @@ public final class BackgroundIoExecutor implements Executor {
   /** How long tasks run before a pause. */
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** The length of a pause as a multiple of the preceding slice. */
+  /** The length of a pause, as a multiple of the time for which tasks ran before it. */
   private static final int PAUSE_FACTOR = 4;
 
   private final Lane lane;
@@ -57,8 +57,8 @@ public final class BackgroundIoExecutor implements Executor {
     Runnable task;
     while (elapsedNanos < SLICE_NANOS && (task = waiting.peek()) != null) {
       task.run();
-      // Remove the task only after it has run. Otherwise a submission in the meantime would find
-      // the queue empty and schedule a second slice.
+      // Remove the task from the queue only after it has run. Otherwise a concurrent submission
+      // would find the queue empty and schedule a second run of the queue.
       waiting.remove();
       elapsedNanos = lane.clock().nanoTime() - startNanos;
     }

@@ -39,7 +39,10 @@ import org.slf4j.LoggerFactory;
  * the same objects on their own thread.
  */
 public final class Lane implements Executor, AutoCloseable {
-  /** The maximum number of tasks between two runs of the drained hooks. */
+  /**
+   * The maximum number of tasks that run before the lane calls the hooks registered with {@link
+   * #onDrained}.
+   */
   public static final int MAX_BATCH = 1024;
 
   /**
@@ -139,23 +142,25 @@ public final class Lane implements Executor, AutoCloseable {
 
   /**
    * Queues a task without waking the lane. The caller must call {@link #wake} or {@link #runInline}
-   * soon, typically after queueing more tasks. A lane that is already held may run the task
-   * earlier.
+   * soon, typically after queueing more tasks. If a thread is already running the lane's tasks, it
+   * may run this one earlier.
    *
-   * <p>The queue publishes with release stores only. Without the fences in those two methods, the
-   * read of the holder could be reordered before the offer and see a holder that has already found
-   * the queue empty, so the task would never run.
+   * <p>The queue publishes tasks with release stores only, so those two methods start with a full
+   * fence. Without it, their check for a running thread could be reordered before the task is
+   * queued. They could then rely on a thread that has already found the queue empty, and the task
+   * would never run.
    */
   public void enqueue(Runnable task) {
     queue.offer(task);
   }
 
   /**
-   * Wakes the lane's thread unless the lane is held. May be called on any thread after {@link
-   * #enqueue}.
+   * Wakes the lane's thread, unless some thread is already running the lane's tasks. May be called
+   * on any thread after {@link #enqueue}.
    */
   public void wake() {
-    // Orders the queue offer before the read of the holder; see enqueue().
+    // The fence makes the queued task visible before checking whether a thread is running the lane;
+    // see enqueue().
     VarHandle.fullFence();
     if (holder.get() == null) {
       LockSupport.unpark(thread);
@@ -176,7 +181,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs a task inline if possible, and offers the lane's tasks an executor on the calling thread.
+   * Runs a task on the calling thread if the lane is idle. Tasks that run during this call can use
+   * the given executor to pass work back to the calling thread.
    *
    * @param callerExecutor runs a task soon on the calling thread; tasks get it from {@link
    *     #inlineCallerExecutor}
@@ -208,12 +214,15 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   private void runInline(@Nullable Executor callerExecutor) {
-    // Orders the queue offer before the read of the holder; see enqueue().
+    // The fence makes the queued task visible before checking whether a thread is running the lane;
+    // see enqueue().
     VarHandle.fullFence();
     Thread caller = Thread.currentThread();
-    // The current holder checks the queue again after it releases the lane.
+    // If another thread is running the lane, the task is not lost: that thread checks the queue
+    // again after it releases the lane.
     if (thread == null || threadWaitsForHold || !holder.compareAndSet(null, caller)) {
-      // A caller also yields to a waiting lane thread, which may have timers to run.
+      // The caller also leaves the tasks to the lane's own thread if that thread is waiting to take
+      // the lane, because it may have timers to run.
       return;
     }
     try {
@@ -253,8 +262,9 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Parks briefly so that more tasks can queue up. The lane stays held, so submitters cause no
-   * wake-up. Does nothing when running inline. Call only on the lane.
+   * Sleeps briefly so that more tasks can queue up and be handled in one batch. The lane still
+   * counts as running, so submitters do not wake its thread. Does nothing when the task is running
+   * on a caller's thread. Call only on the lane.
    */
   public void linger(long nanos) {
     if (!isRunningInline() && !closing) {
@@ -263,8 +273,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Returns the executor that the inline caller supplied, or null if there is none. Call only on
-   * the lane.
+   * Returns the executor that was passed to {@link #executeInline} by the thread now running the
+   * lane's tasks, or null if there is none. Call only on the lane.
    */
   public @Nullable Executor inlineCallerExecutor() {
     return inlineCallerExecutor;
@@ -284,19 +294,19 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Registers a hook to run after every drain that ran at least one task or timer. Call before
-   * {@link #start} or on the lane.
+   * Registers a hook that runs after each batch of queued tasks, provided that at least one task or
+   * timer ran. Call before {@link #start} or on the lane.
    */
   public void onDrained(Runnable hook) {
     drainedHooks.add(hook);
   }
 
-  /** Returns whether the calling thread holds this lane. */
+  /** Returns whether the calling thread is the one currently running this lane's tasks. */
   public boolean isOwner() {
     return Thread.currentThread() == holder.get();
   }
 
-  /** Returns whether the lane is not held and its thread is parked. */
+  /** Returns whether no thread is running the lane's tasks and the lane's own thread is parked. */
   boolean isIdle() {
     Thread laneThread = thread;
     return laneThread != null
@@ -305,7 +315,10 @@ public final class Lane implements Executor, AutoCloseable {
             .contains(laneThread.getState());
   }
 
-  /** Throws unless the calling thread holds this lane or the lane was never started. */
+  /**
+   * Throws unless the calling thread is the one currently running this lane's tasks, or the lane
+   * was never started.
+   */
   public void assertOwner() {
     if (thread != null && !isOwner()) {
       throw new IllegalStateException(
@@ -343,8 +356,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs due timers, queued tasks and then the drained hooks on the calling thread. For lanes that
-   * were not started.
+   * Runs the due timers, the queued tasks and then the {@link #onDrained} hooks on the calling
+   * thread. Intended for lanes that were not started.
    *
    * @return the number of tasks and timers that ran
    */
@@ -406,7 +419,10 @@ public final class Lane implements Executor, AutoCloseable {
     return thread == null || stopped.getCount() == 0;
   }
 
-  /** The main loop of the lane's thread, which never releases the lane once it exits. */
+  /**
+   * Runs the main loop of the lane's thread. The thread keeps ownership of the lane when it exits,
+   * so no task can run afterwards.
+   */
   private void run() {
     try {
       while (acquire()) {
@@ -425,7 +441,10 @@ public final class Lane implements Executor, AutoCloseable {
     }
   }
 
-  /** Blocks until the lane's thread holds the lane. Returns false if the lane has failed. */
+  /**
+   * Blocks until the lane's own thread has exclusive ownership of the lane. Returns false if the
+   * lane has failed.
+   */
   private boolean acquire() {
     Thread laneThread = Thread.currentThread();
     while (!holder.compareAndSet(null, laneThread)) {
@@ -442,9 +461,10 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Parks until there is work. The lane is released before the queue is checked again: a producer
-   * that offers after the check finds no holder and unparks this thread, and an earlier offer is
-   * seen by the check. An inline caller that schedules an earlier timer also unparks it.
+   * Releases the lane and parks its thread until there is work. The queue is checked again after
+   * the release, so no task is missed: the check sees a task that was queued earlier, and a later
+   * submitter finds the lane unowned and unparks this thread. A caller that runs tasks on its own
+   * thread and schedules an earlier timer also unparks it.
    */
   private void releaseAndPark() {
     ScheduledTaskHandle next = timers.peek();

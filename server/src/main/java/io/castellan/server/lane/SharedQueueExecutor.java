@@ -38,7 +38,8 @@ public final class SharedQueueExecutor implements Executor {
     }
     idle.add(lane);
     if (!tasks.isEmpty()) {
-      // A task submitted since the last poll may have found no idle lane.
+      // A task that was submitted just before this lane became idle may have found no idle lane, so
+      // dispatch it now.
       dispatchToIdleLane();
     }
   }

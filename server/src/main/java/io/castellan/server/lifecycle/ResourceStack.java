@@ -10,7 +10,8 @@ import org.slf4j.LoggerFactory;
  * Closes resources in the reverse of the order in which they were opened. A resource that fails to
  * close is logged and does not keep the others open.
  *
- * <p>Not thread-safe. One thread may fill it and another close it, if the hand-over is ordered.
+ * <p>Not thread-safe. One thread may register the resources and another close them, provided that
+ * the registrations happen-before the close.
  */
 public final class ResourceStack implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ResourceStack.class);
@@ -37,7 +38,10 @@ public final class ResourceStack implements AutoCloseable {
     return resource;
   }
 
-  /** Closes every resource, also on an interrupted thread, and keeps the interrupt status. */
+  /**
+   * Closes every resource, even if the calling thread is interrupted, and preserves the thread's
+   * interrupt status.
+   */
   @Override
   public void close() {
     boolean interrupted = Thread.interrupted();

@@ -4,7 +4,10 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import org.jspecify.annotations.Nullable;
 
-/** A stack trace whose messages, including those of causes, are escaped and bounded. */
+/**
+ * A stack trace whose exception messages, including those of the causes, are escaped and truncated
+ * to a maximum length.
+ */
 final class LogEscapedThrowable implements IThrowableProxy {
   private final IThrowableProxy original;
   private final @Nullable String message;
@@ -28,7 +31,7 @@ final class LogEscapedThrowable implements IThrowableProxy {
     changed = differs;
   }
 
-  /** Returns whether any message differs from the original. */
+  /** Returns whether escaping or truncation changed any exception message. */
   boolean isChanged() {
     return changed;
   }

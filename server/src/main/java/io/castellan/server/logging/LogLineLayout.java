@@ -30,7 +30,8 @@ final class LogLineLayout extends LayoutBase<ILoggingEvent> {
         .append(event.getThreadName())
         .append("] ");
     String logger = event.getLoggerName();
-    // Class names are shortened; a name such as kafka.authorizer.logger is only useful in full.
+    // Strip the package from loggers named after a class. Other logger names, such as
+    // kafka.authorizer.logger, are meaningful only in full.
     int last = logger.lastIndexOf('.') + 1;
     boolean isClass = last < logger.length() && Character.isUpperCase(logger.charAt(last));
     line.append(logger, isClass ? last : 0, logger.length());

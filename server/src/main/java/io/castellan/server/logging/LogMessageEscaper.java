@@ -76,10 +76,11 @@ public final class LogMessageEscaper {
 
   private static boolean isUnsafe(char c) {
     return Character.isISOControl(c)
-        || c == 0x061c // Arabic letter mark
-        || c == 0x200e // left-to-right mark
-        || c == 0x200f // right-to-left mark
-        || (c >= 0x2028 && c <= 0x202e) // line and paragraph separators, bidi overrides
-        || (c >= 0x2066 && c <= 0x2069); // bidi isolates
+        || c == 0x061c // Unicode Arabic letter mark
+        || c == 0x200e // Unicode left-to-right mark
+        || c == 0x200f // Unicode right-to-left mark
+        // Unicode line and paragraph separators and text direction overrides
+        || (c >= 0x2028 && c <= 0x202e)
+        || (c >= 0x2066 && c <= 0x2069); // Unicode bidirectional text isolates
   }
 }

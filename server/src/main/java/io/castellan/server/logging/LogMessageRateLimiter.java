@@ -17,8 +17,9 @@ final class LogMessageRateLimiter {
   private static final long REFILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Limits the number of buckets. Some libraries pass already formatted messages as the format
-   * string, so the number of distinct formats is unbounded.
+   * The maximum number of token buckets, of which there is one per format string. Some libraries
+   * pass already formatted messages as the format string, so the number of distinct formats is
+   * unbounded.
    */
   private static final int MAX_BUCKETS = 1024;
 
@@ -74,7 +75,10 @@ final class LogMessageRateLimiter {
       this.format = format;
     }
 
-    /** Returns 0 if the line may be written, else the number suppressed since the last report. */
+    /**
+     * Returns 0 if the log line may be written. Otherwise returns the number of lines suppressed
+     * since that number was last logged, including this line.
+     */
     synchronized long acquire() {
       long earned = (nanoTime.getAsLong() - refilledNanos) / REFILL_NANOS;
       refilledNanos += earned * REFILL_NANOS;

@@ -15,23 +15,30 @@ import org.slf4j.Marker;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Keeps clients from forging log lines or filling the disk with them: escapes and bounds every
- * argument and exception message, and rate-limits the loggers that clients can trigger at will.
+ * Keeps clients from forging log lines or filling the disk with them. It escapes and truncates
+ * every argument and exception message, and rate-limits the loggers that clients can trigger at
+ * will.
  *
  * <p>This is a filter of the logger context rather than a layout, so it also applies to an
- * operator's own appenders and patterns. A filter cannot modify an event; one that needs escaping
- * is denied, and an escaped copy is passed to the appenders. Thread-safe.
+ * operator's own appenders and patterns. A filter cannot modify an event, so an event that needs
+ * escaping is denied and an escaped copy is passed to the appenders. Thread-safe.
  */
 final class LogMessageSanitizingFilter extends TurboFilter implements LoggerContextListener {
   /** The maximum length of an argument or exception message in a rate-limited logger. */
   static final int MAX_CLIENT_CHARS = 1024;
 
-  /** The maximum length in other loggers, whose arguments may be long lists of partitions. */
+  /**
+   * The maximum length of an argument or exception message in loggers that are not rate-limited.
+   * Their arguments may be long lists of partitions.
+   */
   static final int MAX_CHARS = 16 * 1024;
 
   private static final String SERVER = "io.castellan.server.";
 
-  /** Prefixes of the server's loggers; those of an embedding application are left alone. */
+  /**
+   * The name prefixes of the server's own loggers, to which this filter applies. The loggers of an
+   * application that embeds the server are not filtered.
+   */
   private static final List<String> GUARDED =
       List.of("io.castellan.", "io.netty.", "kafka.authorizer.", "org.apache.zookeeper.audit.");
 
@@ -97,7 +104,8 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
       @Nullable Object @Nullable [] arguments,
       @Nullable Throwable thrown) {
     Level threshold = logger.getEffectiveLevel();
-    // Calls such as isDebugEnabled() arrive without a format or an exception.
+    // Let level checks such as isDebugEnabled() pass; they reach the filter without a format string
+    // or an exception.
     if ((format == null && thrown == null)
         || !level.isGreaterOrEqual(threshold)
         || !hasPrefix(logger, GUARDED)) {
@@ -137,8 +145,8 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
   }
 
   /**
-   * Returns a copy of the event with escaped and bounded text, or null if the original is already
-   * safe.
+   * Returns a copy of the log event with its text escaped and truncated, or null if the original is
+   * already safe.
    */
   private static @Nullable LoggingEvent escaped(
       Logger logger,
@@ -181,7 +189,7 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
     return true;
   }
 
-  /** Reinstalls the filter, because a reset removes all filters. */
+  /** Reinstalls this filter, because resetting the logback context removes all filters. */
   @Override
   public void onReset(LoggerContext context) {
     start();

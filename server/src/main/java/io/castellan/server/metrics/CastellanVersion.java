@@ -6,8 +6,9 @@ package io.castellan.server.metrics;
  */
 public final class CastellanVersion {
   /**
-   * The version with its commit, such as {@code 0.1.0-5f467781}, as passed by the scripts.
-   * Otherwise the jar's version, or empty if there is no jar.
+   * The version with its commit, such as {@code 0.1.0-5f467781}, which the start scripts pass in
+   * {@code castellan.version}. Without that property it is the jar's version, or empty if there is
+   * no jar.
    */
   public static final String TEXT = text();
 

@@ -7,8 +7,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary that any thread may update. An update costs a few atomic operations where {@link
- * SummaryMetric} uses plain stores. The buckets are allocated on first use.
+ * A summary metric (count, sum, minimum, maximum and percentiles) that any thread may update. An
+ * update costs a few atomic operations, whereas {@link SummaryMetric} uses plain stores. The
+ * histogram buckets are allocated on first use.
  */
 public final class ConcurrentSummaryMetric {
   private final LongAdder sum = new LongAdder();

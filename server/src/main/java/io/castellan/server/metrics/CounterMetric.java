@@ -3,8 +3,8 @@ package io.castellan.server.metrics;
 import java.util.function.LongSupplier;
 
 /**
- * The reporting side of a counter: its name and its value at the last reset. It never writes to the
- * underlying count.
+ * Exposes a counter as a named metric. A reset stores the current count as a baseline and never
+ * writes to the underlying counter.
  */
 final class CounterMetric implements Metric {
   private final String name;

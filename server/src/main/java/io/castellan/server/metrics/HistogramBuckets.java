@@ -13,7 +13,9 @@ final class HistogramBuckets {
   private static final int MAX_BITS = 40;
   private static final long MAX_VALUE = (1L << MAX_BITS) - 1;
 
-  /** The number of buckets. Larger values fall into the last one. */
+  /**
+   * The number of histogram buckets. Values too large for any bucket are counted in the last one.
+   */
   static final int COUNT = EXACT + (MAX_BITS - EXACT_BITS) * SUB;
 
   private HistogramBuckets() {}

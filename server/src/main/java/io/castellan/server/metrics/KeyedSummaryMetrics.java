@@ -6,8 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary per key, created on first use. Keys come from clients, so their number is limited and
- * further keys are not recorded.
+ * A {@link SummaryMetric} per key, created on first use. Keys come from clients, so their number is
+ * limited; values for keys beyond that limit are not recorded.
  */
 public final class KeyedSummaryMetrics implements Metric {
   private final String name;
@@ -22,8 +22,8 @@ public final class KeyedSummaryMetrics implements Metric {
   }
 
   /**
-   * Returns a key's summary, or null if the key limit is reached. Only the owning thread may call
-   * this.
+   * Returns the summary metric of a key, or null if the key is new and the limit on keys has been
+   * reached. Only the owning thread may call this.
    */
   public @Nullable SummaryMetric of(String key) {
     SummaryMetric existing = byKey.get(key);

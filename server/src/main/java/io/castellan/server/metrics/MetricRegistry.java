@@ -47,7 +47,10 @@ public final class MetricRegistry {
     return counter;
   }
 
-  /** Creates a single-writer counter that is reset with the others but reported elsewhere. */
+  /**
+   * Creates a single-writer counter that is reset together with this registry's metrics but is not
+   * included in its snapshots. The caller reports the value itself.
+   */
   public SingleWriterCounter unlistedCounter() {
     SingleWriterCounter counter = new SingleWriterCounter("unlisted");
     unlisted.add(counter.metric());
@@ -71,12 +74,15 @@ public final class MetricRegistry {
     return register(new KeyedCounters(requireUnique(name), maxKeys));
   }
 
-  /** Registers a summary that one thread owns. */
+  /** Registers a summary metric (a distribution of values) that only one thread updates. */
   public SummaryMetric summary(String name, SummaryMetric.Detail detail) {
     return register(new SummaryMetric(requireUnique(name), detail));
   }
 
-  /** Registers a summary per key, which one thread owns. */
+  /**
+   * Registers one summary metric (a distribution of values) per key. Only one thread may update
+   * them.
+   */
   public KeyedSummaryMetrics summarySet(String name, SummaryMetric.Detail detail, int maxKeys) {
     return register(new KeyedSummaryMetrics(requireUnique(name), detail, maxKeys));
   }

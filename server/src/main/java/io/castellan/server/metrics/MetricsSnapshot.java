@@ -37,11 +37,11 @@ public record MetricsSnapshot(List<Value> values) {
   /** The values of a counter per key. */
   public record CounterSetValue(String name, Map<String, Long> values) implements Value {}
 
-  /** The statistics of a summary. */
+  /** The statistics of a summary metric, such as its count, mean and percentiles. */
   public record SummaryValue(
       String name, SummaryMetric.Detail detail, SummaryMetricSnapshot reading) implements Value {}
 
-  /** The statistics of a summary per key. */
+  /** The statistics of a keyed summary metric, with one distribution per key. */
   public record SummarySetValue(
       String name, SummaryMetric.Detail detail, Map<String, SummaryMetricSnapshot> readings)
       implements Value {}

@@ -69,7 +69,10 @@ public final class PrometheusTextWriter {
     samples.accept((labels, value) -> sample(name, labels, value));
   }
 
-  /** Adds a summary without quantiles, with one sample for each label. */
+  /**
+   * Adds a Prometheus summary without quantiles: one {@code _count} and one {@code _sum} sample for
+   * each label.
+   */
   public void countAndSum(String name, String help, Map<String, double[]> countAndSumByLabel) {
     header(name, help, "summary");
     countAndSumByLabel.forEach(

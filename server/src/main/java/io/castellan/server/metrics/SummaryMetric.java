@@ -46,12 +46,18 @@ public final class SummaryMetric implements Metric {
     addMillis(nanos, 1);
   }
 
-  /** Records a duration several times. Only the owning thread may call this. */
+  /**
+   * Records a duration, in whole milliseconds, as if it had occurred {@code times} times. Only the
+   * owning thread may call this.
+   */
   public void addMillis(long nanos, long times) {
     add(Math.max(0, nanos) / NANOS_PER_MILLI, times);
   }
 
-  /** Records a value several times. Only the owning thread may call this. */
+  /**
+   * Records a value as if it had occurred {@code times} times. Only the owning thread may call
+   * this.
+   */
   public void add(long value, long times) {
     if (resetting) {
       cells = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
@@ -75,7 +81,8 @@ public final class SummaryMetric implements Metric {
   }
 
   /**
-   * Expands to the full set of buckets. Most summaries see only small values and never need this.
+   * Grows the histogram to the full set of buckets. It starts with only the buckets for small
+   * values, because most metrics never record a large one.
    */
   private AtomicLongArray grow(AtomicLongArray small) {
     AtomicLongArray large = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.COUNT);

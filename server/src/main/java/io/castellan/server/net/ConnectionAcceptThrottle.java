@@ -8,13 +8,19 @@ import io.netty.channel.Channel;
  */
 @FunctionalInterface
 public interface ConnectionAcceptThrottle {
-  /** Pauses accepting until {@link ServerSocketListener#accept} is called. */
+  /**
+   * The delay value that pauses accepting connections until {@link ServerSocketListener#accept} is
+   * called.
+   */
   long UNTIL_OPENED = Long.MAX_VALUE;
 
-  /** Never pauses accepting. */
+  /** A throttle that never pauses accepting connections. */
   ConnectionAcceptThrottle OPEN = connection -> 0;
 
-  /** Never pauses accepting, even when clients have used up their share of file descriptors. */
+  /**
+   * The throttle for ZooKeeper's quorum and election ports. It never pauses accepting, and its
+   * connections are admitted even when clients have used up their share of file descriptors.
+   */
   ConnectionAcceptThrottle QUORUM =
       new ConnectionAcceptThrottle() {
         @Override

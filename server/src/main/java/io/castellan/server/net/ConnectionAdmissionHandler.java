@@ -50,8 +50,8 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
               open.decrementAndGet();
               budget.release();
             });
-    // Pause accepting before calling the throttle, so that a concurrent resume by another thread is
-    // not overwritten.
+    // Pause accepting before calling the throttle. If it were paused afterwards, that could undo a
+    // concurrent resume by another thread.
     ctx.channel().config().setAutoRead(false);
     long waitMs = throttle.onAccepted(connection);
     if (waitMs <= 0) {
@@ -85,7 +85,8 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
           budget.processLimit(),
           rejected);
     }
-    // A normal close is not possible, because the connection has no event loop yet.
+    // Close the socket forcibly, because a normal close needs an event loop and the connection has
+    // none yet.
     connection.unsafe().closeForcibly();
   }
 

@@ -23,11 +23,16 @@ import org.slf4j.LoggerFactory;
 final class ConnectionBufferBudget {
   static final String PROPERTY = "castellan.connections.max.buffered.bytes";
 
-  /** Shared by all listeners, like the direct memory that it protects. */
+  /**
+   * The process-wide budget. All listeners share it, because they also share the direct memory that
+   * it protects.
+   */
   static final ConnectionBufferBudget PROCESS =
       new ConnectionBufferBudget(Long.getLong(PROPERTY, PlatformDependent.maxDirectMemory() / 4));
 
-  /** A connection's backlog is recorded only if it has at least this many bytes. */
+  /**
+   * The minimum number of buffered bytes at which a connection starts to count against the budget.
+   */
   static final int MIN_BYTES = 32 * 1024;
 
   private static final Logger log = LoggerFactory.getLogger(ConnectionBufferBudget.class);
@@ -35,8 +40,8 @@ final class ConnectionBufferBudget {
   private final long maxBytes;
 
   /**
-   * The accounts that have a backlog, longest-stalled first. Guarded by this, like {@link
-   * #totalBytes}.
+   * The accounts of the connections that have buffered data, longest-stalled first. Guarded by this
+   * budget's monitor, like {@link #totalBytes}.
    */
   private final Set<Account> accounts = new LinkedHashSet<>();
 
@@ -50,9 +55,10 @@ final class ConnectionBufferBudget {
   }
 
   /**
-   * Opens the account of one connection.
+   * Starts tracking the buffered bytes of one connection.
    *
-   * @param backlogBytes measures what the connection holds; called on its event loop
+   * @param backlogBytes measures the bytes that the connection has buffered; called on its event
+   *     loop
    */
   Account open(Channel channel, LongSupplier backlogBytes) {
     return new Account(channel, backlogBytes);
@@ -70,8 +76,9 @@ final class ConnectionBufferBudget {
   }
 
   /**
-   * Removes and returns the longest-stalled account if the budget is exceeded. The last one is
-   * never evicted, since a single response may be larger than the budget.
+   * If the budget is exceeded, removes and returns the account of the connection that has been
+   * stalled longest. The only remaining connection is never chosen, because a single response may
+   * be larger than the budget.
    */
   private synchronized @Nullable Account takeOldestIfOver() {
     if (totalBytes <= maxBytes || accounts.size() < 2) {
@@ -95,7 +102,10 @@ final class ConnectionBufferBudget {
     private final LongSupplier backlogBytes;
     private long measuredBytes;
 
-    /** Guarded by the budget. */
+    /**
+     * The bytes that this connection currently counts against the budget. Guarded by the budget's
+     * monitor.
+     */
     private long recordedBytes;
 
     private Account(Channel channel, LongSupplier backlogBytes) {
@@ -104,8 +114,8 @@ final class ConnectionBufferBudget {
     }
 
     /**
-     * Measures the backlog again and enforces the budget. Called when the backlog may have changed
-     * or the connection has closed.
+     * Measures the connection's buffered bytes again, and closes stalled connections if the budget
+     * is exceeded. Called when the buffered bytes may have changed or the connection has closed.
      */
     void update() {
       long bytes = measure();
@@ -117,8 +127,9 @@ final class ConnectionBufferBudget {
     }
 
     /**
-     * Returns whether this connection should stop reading until the event loop has run its tasks.
-     * One poll reads all ready sockets, and closed connections release their input only afterwards.
+     * Returns whether this connection should stop reading until the connections that were closed
+     * for exceeding the budget have freed their buffers. The event loop reads all ready sockets
+     * before it runs the tasks that free those buffers.
      */
     boolean shouldYield() {
       return measuredBytes > 0 && releasing.get() > 0;
@@ -129,7 +140,10 @@ final class ConnectionBufferBudget {
       return bytes < MIN_BYTES || !channel.isOpen() ? 0 : bytes;
     }
 
-    /** Closes the connection unless its backlog has shrunk. May be called on any thread. */
+    /**
+     * Closes the connection unless its buffered data has shrunk since it was last measured. May be
+     * called on any thread.
+     */
     private void evict() {
       if (channel.eventLoop().inEventLoop()) {
         closeUnlessShrunk();

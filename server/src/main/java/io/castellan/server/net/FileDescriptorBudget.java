@@ -19,25 +19,32 @@ public final class FileDescriptorBudget {
   public enum Priority {
     CLIENT,
 
-    /** The inter-broker listener, if the broker has several listeners. */
+    /**
+     * The priority of connections to the inter-broker listener, if the broker has several
+     * listeners.
+     */
     INTER_BROKER,
 
     /**
-     * The first few connections of any listener, so that a leak on one port does not lock health
-     * checks and brokers' ZooKeeper sessions out of the others.
+     * The priority of the first few connections to any listener. It ensures that a connection leak
+     * on one port does not lock health checks and brokers' ZooKeeper sessions out of the other
+     * ports.
      */
     QUIET_LISTENER,
 
-    /** ZooKeeper's quorum and election ports. */
+    /** The priority of connections to ZooKeeper's quorum and election ports. */
     QUORUM
   }
 
-  /** A listener with fewer connections than this counts as quiet. */
+  /**
+   * While a listener has fewer connections than this, its new connections get {@link
+   * Priority#QUIET_LISTENER} priority.
+   */
   static final int QUIET_CONNECTIONS = 8;
 
   /**
-   * The reserve for jars, listening sockets, snapshots, transaction logs, checkpoints and outgoing
-   * connections.
+   * The minimum number of file descriptors reserved for jars, listening sockets, snapshots,
+   * transaction logs, checkpoints and outgoing connections.
    */
   private static final int MIN_RESERVE = 96;
 
@@ -95,7 +102,10 @@ public final class FileDescriptorBudget {
     logFiles.addAndGet(descriptors);
   }
 
-  /** Returns whether log files and connections together have started to use the reserve. */
+  /**
+   * Returns whether log files and connections together use so many file descriptors that they have
+   * cut into those reserved for other purposes.
+   */
   public boolean isExhausted() {
     return (long) connections.get() + logFiles.get() > processLimit - reserve();
   }

@@ -38,10 +38,16 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   static final int MAX_TURN_CHUNKS = 256;
   private static final long MAX_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** Held input up to this size is an ordinary read, and does not count as backlog. */
+  /**
+   * The amount of undecoded input that a connection may hold without it counting against the {@link
+   * ConnectionBufferBudget}. An ordinary socket read can be this large.
+   */
   private static final int ORDINARY_HELD_BYTES = 128 * 1024;
 
-  /** A flush of this size may still be in the socket's buffer when the connection closes. */
+  /**
+   * The flush size from which written data may still be in the socket's send buffer when the
+   * connection closes. After such a flush, the close waits briefly for the peer to close first.
+   */
   private static final int LARGE_FLUSH_BYTES = 16 * 1024;
 
   /**
@@ -107,7 +113,10 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     channel.pipeline().addLast(this);
   }
 
-  /** Counts a partly received request as backlog, for a decoder that has no budget of its own. */
+  /**
+   * Makes partly received requests count against the {@link ConnectionBufferBudget}. Used for
+   * decoders that have no memory limit of their own.
+   */
   public void countIncompleteRequest() {
     countsIncompleteRequest = true;
   }
@@ -116,7 +125,10 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     return channel;
   }
 
-  /** Stops or resumes reading and dispatching. Held input is dispatched later, not in this call. */
+  /**
+   * Pauses or resumes reading from the socket and passing input to the decoder. On resume, the
+   * input buffered in the meantime is passed on later, not during this call.
+   */
   public void setPaused(boolean pause) {
     if (paused != pause) {
       paused = pause;
@@ -177,7 +189,10 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     }
   }
 
-  /** Counts responses that wait outside the channel's buffer as backlog too. */
+  /**
+   * Makes queued responses that are not yet in the channel's outbound buffer count against the
+   * {@link ConnectionBufferBudget} too.
+   */
   void countQueuedResponses(LongSupplier bytes) {
     queuedResponseBytes = bytes;
   }
@@ -216,7 +231,10 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     updateReadState();
   }
 
-  /** Returns whether all of the input was passed on; if not, the caller still owns it. */
+  /**
+   * Passes input to the decoder until the connection is paused or has used up its turn on the event
+   * loop. Returns whether all of the input was passed on; if not, the caller still owns the buffer.
+   */
   private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
     while (!paused && !turnOver && !closing) {
       LargeRequestPacer pacer =
@@ -258,7 +276,10 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     ctx.fireChannelReadComplete();
   }
 
-  /** Updates auto-read and schedules a turn if there is held input to dispatch. */
+  /**
+   * Updates the channel's auto-read flag, and schedules a task to pass any buffered input to the
+   * decoder.
+   */
   private void updateReadState() {
     if (dispatching) {
       // Do not resume reading during a dispatch: Netty's local transport would deliver new input
@@ -370,7 +391,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   }
 
   private long backlogBytes() {
-    // The decoder's buffer grows by doubling.
+    // Count an incomplete request twice, because the decoder's buffer grows by doubling and may be
+    // up to twice its size.
     long decoderBytes = countsIncompleteRequest ? 2 * boundaryFinder.incompleteBytes() : 0;
     return unsentBytes()
         + queuedResponseBytes.getAsLong()

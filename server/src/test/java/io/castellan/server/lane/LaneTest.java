@@ -26,7 +26,7 @@ class LaneTest {
   }
 
   @Test
-  void runsTasksInOrderThenHooksOnce() {
+  void runsQueuedTasksInOrderAndThenCallsOnDrainedHookOnce() {
     Lane lane = lane(8);
     List<String> ran = new ArrayList<>();
     lane.onDrained(() -> ran.add("force"));
@@ -144,7 +144,7 @@ class LaneTest {
   }
 
   @Test
-  void runsTaskInlineWhenIdle() throws Exception {
+  void executeInlineRunsTaskOnCallingThreadWhenLaneIsIdle() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -229,7 +229,7 @@ class LaneTest {
   }
 
   @Test
-  void callerExecutorIsVisibleOnlyToThatCallersInlineTasks() throws Exception {
+  void executorPassedToExecuteInlineIsVisibleOnlyDuringThatCall() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -247,7 +247,7 @@ class LaneTest {
   }
 
   @Test
-  void inlineCallerAlsoRunsTasksQueuedWhileItHoldsLane() throws Exception {
+  void executeInlineCallerAlsoRunsTasksThatAreQueuedMeanwhile() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     List<String> ran = new ArrayList<>();
     lane.onDrained(
@@ -265,7 +265,7 @@ class LaneTest {
   }
 
   @Test
-  void lingerBatchesLaterTasksIntoSameDrain() throws Exception {
+  void taskSubmittedWhileLaneLingersRunsInSameBatch() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (failedLane, cause) -> {});
     AtomicInteger drained = new AtomicInteger();
     lane.onDrained(drained::incrementAndGet);
@@ -290,7 +290,7 @@ class LaneTest {
   }
 
   @Test
-  void timerScheduledInlineFiresOnLaneThread() throws Exception {
+  void timerScheduledFromCallersThreadFiresOnLanesOwnThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     CompletableFuture<String> far = new CompletableFuture<>();

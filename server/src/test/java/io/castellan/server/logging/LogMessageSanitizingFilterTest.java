@@ -121,7 +121,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void rateLimitsFailedOffsetCommitsToZooKeeper() {
+  void rateLimitsLogLinesAboutFailedOffsetCommitsToZooKeeper() {
     for (int i = 0; i < 10; i++) {
       context.getLogger("io.castellan.server.kafka.zk.store.ZkConsumerOffsetStore").warn("failed");
     }
@@ -183,7 +183,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void distinctMessagesShareOneRateLimitOnceBucketLimitIsReached() {
+  void newMessageFormatsShareOneRateLimitOnceTooManyFormatsAreTracked() {
     for (int i = 0; i < 5000; i++) {
       log.warn("preformatted " + i);
     }
@@ -191,7 +191,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void neverLimitsAuditStorageOrDebugLoggers() {
+  void doesNotRateLimitAuditLogStorageMessagesOrLoggersSetToDebug() {
     log.setLevel(Level.DEBUG);
     for (int i = 0; i < 10; i++) {
       context.getLogger("org.apache.zookeeper.audit.Slf4jAuditLogger").info("operation=delete");

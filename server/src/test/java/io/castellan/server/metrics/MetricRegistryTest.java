@@ -53,7 +53,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void bucketsAreContiguous() {
+  void histogramBucketsCoverAllValuesWithoutGaps() {
     for (int i = 0; i < HistogramBuckets.COUNT; i++) {
       assertEquals(i, HistogramBuckets.indexOf(HistogramBuckets.upperBound(i)));
       if (i + 1 < HistogramBuckets.COUNT) {
@@ -89,7 +89,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void summarySetLimitsNumberOfKeys() {
+  void keyedSummaryMetricIgnoresKeysBeyondItsLimit() {
     KeyedSummaryMetrics set = registry.summarySet("per_key", SummaryMetric.Detail.BASIC, 2);
     for (String key : new String[] {"a", "b", "c", "a"}) {
       SummaryMetric summary = set.of(key);

@@ -32,8 +32,8 @@ final class BrokerStartupRequestQueue {
   private final ArrayDeque<ByteBuf> frames = new ArrayDeque<>();
 
   /**
-   * Returns whether the frame can be handled now. It cannot overtake frames that are already
-   * queued.
+   * Returns whether the frame may be handled before the broker is ready: its API must be allowed
+   * during startup, and no earlier frame may be queued.
    */
   boolean canBypass(ByteBuf frame) {
     return frames.isEmpty()
@@ -41,7 +41,7 @@ final class BrokerStartupRequestQueue {
         && ALLOWED_DURING_STARTUP.contains(frame.getShort(frame.readerIndex()));
   }
 
-  /** Queues a frame and returns true if it is the first. */
+  /** Queues a frame and returns true if the queue was empty before. */
   boolean enqueue(ByteBuf frame) {
     frames.add(frame);
     return frames.size() == 1;

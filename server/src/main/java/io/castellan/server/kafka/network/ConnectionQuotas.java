@@ -135,9 +135,9 @@ public final class ConnectionQuotas {
   }
 
   /**
-   * Records one connection against a rate and returns how long the next one must wait. The state is
-   * the time up to which the rate has been consumed, which is at most {@link #BURST_MICROS} in the
-   * past.
+   * Charges one new connection to a creation rate limit and returns how long the next connection
+   * must wait. Each connection advances {@code consumedUntilMicros} by the interval that the rate
+   * allows per connection, starting from at most {@link #BURST_MICROS} in the past.
    */
   private static long recordAndGetDelayMs(
       AtomicLong consumedUntilMicros, int rate, long nowMicros) {
@@ -184,7 +184,8 @@ public final class ConnectionQuotas {
         return waitMs;
       }
       paused = true;
-      // Check again: a connection may have closed before the paused flag was set.
+      // Check the connection limit again, because a connection may have closed just before the
+      // paused flag was set.
       if (!isFull()) {
         paused = false;
         return waitMs;

@@ -36,8 +36,9 @@ final class HalfClosedConnectionRebalanceTimer {
   private final Codecs codecs;
 
   /**
-   * The most recent JoinGroup and SyncGroup requests, which include all outstanding ones. Expiring
-   * a completed one is harmless, because a response slot ignores a second response.
+   * The connection's most recent JoinGroup and SyncGroup requests, which include all that still
+   * await a response. Timing out a request that has already completed is harmless, because its
+   * second response is ignored.
    */
   private final ArrayDeque<DelayedRequest> recentRequests = new ArrayDeque<>(0);
 

@@ -25,8 +25,8 @@ final class IdleConnectionTimer extends IdleStateHandler {
   }
 
   /**
-   * Skips the extra timer reset for responses that are flushed at the end of a read, which most
-   * are.
+   * Notes that a socket read is completing, so that flushing its responses does not reset the idle
+   * timer a second time. Most responses are flushed at this point.
    */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {

@@ -16,7 +16,10 @@ public final class KafkaApiLatencyStats {
 
   KafkaApiLatencyStats() {}
 
-  /** Returns the summary that records this request's latency. */
+  /**
+   * Returns the metric that records this request's latency: the one for follower fetches or the one
+   * for client requests.
+   */
   ConcurrentSummaryMetric summaryFor(Record request) {
     return request instanceof Fetch.Request fetch
             && (fetch.replicaId() >= 0 || fetch.replicaState().replicaId() >= 0)

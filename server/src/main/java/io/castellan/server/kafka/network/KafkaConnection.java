@@ -55,8 +55,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private static final int MAX_OUTSTANDING_PRODUCE = 256;
 
   /**
-   * How many Produce requests one request of any other API counts as against the limit on
-   * outstanding requests.
+   * The weight of a non-Produce request in the limit on outstanding requests, where a Produce
+   * request has a weight of one.
    */
   private static final int NON_PRODUCE_WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
@@ -67,10 +67,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   static final long MAX_OUTSTANDING_BYTES = 16 << 20;
 
   /**
-   * The maximum number of pending event loop tasks that run before a Produce response is sent. Such
-   * tasks complete the delayed fetches that the append woke, and they go first because consumers
-   * wait for the records and the producer only for an acknowledgement. Each task slightly delays
-   * the Produce response, so with more of them the response is sent first.
+   * The maximum number of pending event loop tasks that may run before a Produce response is sent.
+   * These tasks complete the delayed fetches that were waiting for the appended records. They run
+   * first because consumers wait for the records, whereas the producer waits only for an
+   * acknowledgement. Each task slightly delays the Produce response, so if more tasks are pending,
+   * the response is sent first.
    */
   private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
 
@@ -141,7 +142,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext ctx, Object message) {
     ByteBuf frame = (ByteBuf) message;
     if (closing) {
-      frame.release(); // Ignore frames after a request that closed the connection.
+      // An earlier request is closing the connection, so later frames are discarded.
+      frame.release();
       return;
     }
     if (authenticator.expectsRawTokens()) {
@@ -306,8 +308,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Identifies the client software from the first request and from ApiVersions requests, and feeds
-   * the advertised listener check.
+   * Identifies the client software from the first request and from ApiVersions requests. Also
+   * reports requests to the {@link AdvertisedListenerChecker}, which detects unreachable advertised
+   * addresses.
    */
   private void trackClient(ChannelHandlerContext ctx, RequestHeader header, Record request) {
     ApiKey api = header.apiKey();

@@ -100,8 +100,9 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
         || api == ApiKey.SHARE_FETCH
         || api == ApiKey.PRODUCE
         || KafkaRequestResourceLimits.isControlPlane(api)) {
-      // These responses are exempt from the size limit: they report completed work or carry
-      // records, and their size is linear in the request size.
+      // Fetch, ShareFetch, Produce and controller responses are exempt from the response size
+      // limit: they carry records or report completed work, and their size is linear in the request
+      // size.
       return encode(response, allocator, Integer.MAX_VALUE);
     }
     KafkaRequestResourceLimits limits = KafkaRequestResourceLimits.get();

@@ -130,7 +130,9 @@ public final class KafkaListener implements AutoCloseable {
     channel.closeFuture().addListener(closed -> connectionQuotas.release(remote.getAddress()));
     long throttleMs = listenerContext.quotas().recordConnection(remote.getAddress());
     if (throttleMs > 0) {
-      // Delay the close, or the client would only reconnect sooner (KIP-612).
+      // The client's IP address exceeded its connection rate quota. Close the connection only after
+      // the throttle time, because an immediate close would let the client reconnect sooner
+      // (KIP-612).
       channel.config().setAutoRead(false);
       channel.eventLoop().schedule(() -> channel.close(), throttleMs, TimeUnit.MILLISECONDS);
       return;

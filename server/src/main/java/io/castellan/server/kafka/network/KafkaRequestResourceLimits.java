@@ -112,8 +112,8 @@ public record KafkaRequestResourceLimits(
   }
 
   /**
-   * Returns whether the cluster's state depends on the API, in which case client load must not
-   * starve it.
+   * Returns whether the API is used between the controller and brokers. The cluster's state depends
+   * on these requests, so client load must not starve them.
    */
   static boolean isControlPlane(ApiKey api) {
     return switch (api) {
@@ -162,7 +162,10 @@ public record KafkaRequestResourceLimits(
         "needs a response of", maxResponseBytes, "bytes", MAX_RESPONSE_BYTES_PROPERTY);
   }
 
-  /** Returns the error message for a response above {@link RequestContext#maxBytesWithRepeats}. */
+  /**
+   * Returns the error message for a request whose duplicate entries make its response larger than
+   * {@link RequestContext#maxBytesWithRepeats}.
+   */
   static String tooManyRepeatsMessage(int maxBytes) {
     return "The request repeats entries and needs a response of more than "
         + maxBytes

@@ -15,8 +15,8 @@ import java.util.List;
  */
 public final class LaneTaskBatcher {
   /**
-   * Number of tasks after which the lanes are woken before the read ends. They then have a large
-   * enough batch, and the event loop can keep reading.
+   * The number of batched tasks at which the lanes are woken without waiting for the socket read to
+   * end. The lanes then have a large enough batch to work on while the event loop keeps reading.
    */
   private static final int MAX_PENDING_TASKS = 16;
 
@@ -66,7 +66,8 @@ public final class LaneTaskBatcher {
     if (++pendingTasks >= MAX_PENDING_TASKS) {
       lanes.forEach(Lane::wake);
       lanes.clear();
-      // A non-zero count keeps the remaining tasks of this read from running inline.
+      // Reset the count to 1 rather than 0, which keeps the remaining tasks of this socket read
+      // from running on the event loop.
       pendingTasks = 1;
       runInline = false;
     }

@@ -61,7 +61,8 @@ final class OverLimitKafkaRequestRejector {
    * Returns a response with the error and default values in all other fields, or null if it has no
    * top-level error code.
    */
-  @SuppressWarnings("unchecked") // A codec's schema describes the codec's own type.
+  // The cast is safe, because the response is built from the schema of the codec's own type R.
+  @SuppressWarnings("unchecked")
   static <R extends Record> @Nullable R errorResponse(Codec<R> codec, @Nullable String message) {
     List<FieldSchema> fields = codec.schema().fields();
     if (fields.stream().noneMatch(field -> field.present() && field.name().equals("errorCode"))) {

@@ -59,7 +59,8 @@ public final class QueuedProduceRequestLimiter {
   /** Runs a task, on any thread, as soon as the queued Produce requests are below both limits. */
   void whenAvailable(Runnable task) {
     waiters.add(task);
-    // The last request may have been released before the task was queued.
+    // Check the limits now, because the last Produce request may have been released just before
+    // this task was added.
     runWaiters();
   }
 

@@ -122,17 +122,18 @@ public final class RequestContext {
   }
 
   /**
-   * Returns whether a large decoded request counts against the shared memory limit until its
-   * response. Fetch is exempt because a delayed fetch keeps only its distinct, existing partitions,
-   * and control plane requests are exempt too.
+   * Returns whether a large decoded request of this API counts against the process-wide memory
+   * limit until it is answered. Fetch is exempt, because a delayed fetch retains only one entry per
+   * existing partition. Requests between the controller and brokers are also exempt.
    */
   private static boolean isRetainedUntilResponse(ApiKey api) {
     return api != ApiKey.FETCH && !KafkaRequestResourceLimits.isControlPlane(api);
   }
 
   /**
-   * Notes that the response repeats results for duplicate request entries. Its size is then limited
-   * in proportion to the request, because encoding it occupies a coordinator or log thread.
+   * Records that the request has duplicate entries and that the response repeats the result for
+   * each. The response size is then limited in proportion to the request size, because encoding the
+   * response occupies a coordinator or log thread.
    */
   public void onRepeatedResults() {
     repeatsResults = true;
@@ -243,8 +244,8 @@ public final class RequestContext {
   public int recordQuotaUsage(ClientQuotaType quotaType, double amount) {
     int waitMs = quotas.recordAndGetThrottleMs(quotaType, principal().name(), clientId(), amount);
     if (waitMs > throttleMs) {
-      // Keep the longest throttle time, because another thread may record usage for a different
-      // quota.
+      // A request may be charged to several quotas, possibly by different threads. The longest
+      // throttle time applies.
       throttledBy = quotaType;
       throttleMs = waitMs;
     }

@@ -58,7 +58,8 @@ final class ThrottleTimeSetter {
    * Returns a copy of the response with the throttle time set, or the response itself if it has no
    * such field. Buffers are shared.
    */
-  @SuppressWarnings("unchecked") // A copy has the same class as its source.
+  // The cast is safe, because the copy has the same class as the original response.
+  @SuppressWarnings("unchecked")
   static <R extends Record> R withThrottleTime(R response, int throttleMs) {
     Copier copier = COPIERS.get(response.getClass());
     return copier == null ? response : (R) copier.copy(response, throttleMs);

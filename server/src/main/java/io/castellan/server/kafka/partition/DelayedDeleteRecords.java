@@ -20,7 +20,7 @@ final class DelayedDeleteRecords {
   private static final Logger LOG = LoggerFactory.getLogger(DelayedDeleteRecords.class);
   private static final long NO_LOW_WATERMARK = -1;
 
-  /** The offset in a request that means the high watermark. */
+  /** The special offset in a DeleteRecords request that stands for the high watermark. */
   private static final long HIGH_WATERMARK = -1;
 
   /** A request that waits for the low watermark to reach its offset. */
@@ -40,7 +40,7 @@ final class DelayedDeleteRecords {
    * @param timeoutMs how long to wait for the other replicas; after that the result is {@code
    *     REQUEST_TIMED_OUT}, although the leader has deleted the records
    * @param callback receives the low watermark, or -1 with {@code OFFSET_OUT_OF_RANGE}, {@code
-   *     POLICY_VIOLATION} or the role's error
+   *     POLICY_VIOLATION} or an error such as {@code NOT_LEADER_OR_FOLLOWER}
    */
   void deleteRecords(long beforeOffset, int timeoutMs, BiConsumer<ErrorCode, Long> callback) {
     partition.commitAppends();
@@ -65,7 +65,8 @@ final class DelayedDeleteRecords {
                   targetOffset);
         }
         error = log.advanceLogStartOffset(targetOffset, partition.lane().clock().wallClockMs());
-        // The update wakes the parked followers, so that they see the new log start offset.
+        // The high watermark update also notifies the caught-up followers, so that they see the new
+        // log start offset.
         partition.scheduleHighWatermarkUpdate();
       } catch (StorageException e) {
         partition.onFailure(e);

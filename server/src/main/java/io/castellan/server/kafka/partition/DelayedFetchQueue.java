@@ -18,7 +18,7 @@ final class DelayedFetchQueue {
   private final ParkedFollowers parkedFollowers = new ParkedFollowers();
   private int purgeThreshold = MIN_PURGE_THRESHOLD;
 
-  /** Returns the caught-up followers that are parked on this partition. */
+  /** Returns the caught-up followers that are waiting for this partition to change. */
   ParkedFollowers parkedFollowers() {
     return parkedFollowers;
   }
@@ -45,7 +45,7 @@ final class DelayedFetchQueue {
     purgeCompleted();
   }
 
-  /** Wakes all delayed fetches and parked followers, after a leadership change or an error. */
+  /** Wakes all delayed fetches and waiting followers, after a leadership change or an error. */
   void wakeAll() {
     entries.forEach(entry -> entry.fetch.wake());
     entries.clear();

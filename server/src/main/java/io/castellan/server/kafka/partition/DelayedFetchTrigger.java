@@ -50,7 +50,9 @@ public final class DelayedFetchTrigger {
       if (partition.lastStableOffset() == lastStableOffset) {
         return 0;
       }
-      // Completing a transaction exposes records that were appended and counted before the read.
+      // The last stable offset has advanced, so a transaction has completed. Its records may have
+      // been counted before the fetch's read, so if there were unstable records, assume that enough
+      // bytes are now readable.
       return hadUnstableRecords ? Integer.MAX_VALUE : grownBytes;
     }
   }
@@ -112,7 +114,8 @@ public final class DelayedFetchTrigger {
     Runnable ready = onReady.getAndSet(null);
     if (ready != null) {
       watches =
-          // partitions may keep this trigger in their queues, so drop its references
+          // Partitions may keep this completed trigger in their queues, so drop the watch list to
+          // free its memory.
           List.of();
       ready.run();
     }

@@ -55,7 +55,8 @@ final class DiskSpaceMonitor {
   }
 
   /**
-   * Logs a rate-limited error. Appends to open files still work, so none is rejected in advance.
+   * Logs a rate-limited error when the process runs out of file descriptors. Appends to files that
+   * are already open still work, so appends are not rejected in advance.
    */
   private void onOutOfDescriptors(StorageException cause, long monotonicMs) {
     long due = nextDescriptorLogMs.get();
@@ -77,9 +78,10 @@ final class DiskSpaceMonitor {
   }
 
   /**
-   * Returns true if an append should be rejected without trying it. Once a retry is due and the
-   * disk has free space, this returns false for every caller, not just the first: a follower checks
-   * both before it fetches and when records arrive, and a caught-up follower writes nothing.
+   * Returns true if the disk is considered full, so that an append should be rejected without
+   * trying it. Once a retry is due and the disk has free space, this returns false for every
+   * caller, not just the first. A single trial would not work, because a follower calls this both
+   * before it fetches and when records arrive, and a caught-up follower writes nothing.
    */
   boolean isFull(Clock clock) {
     if (!full.get()) {
@@ -100,7 +102,8 @@ final class DiskSpaceMonitor {
     try {
       return Files.getFileStore(directory).getUsableSpace() >= MIN_FREE_BYTES;
     } catch (IOException e) {
-      return true; // let the append report the error
+      // The free space is unknown, so allow the append, which will report any disk error itself.
+      return true;
     }
   }
 }

@@ -80,10 +80,11 @@ final class FollowerPartitionReplicator implements FollowerLogEpochView {
   }
 
   /**
-   * Passes the next action to the fetcher. After a truncation, the checkpoints are rewritten first,
-   * as in Apache Kafka. Otherwise crash recovery would treat the newly fetched records as already
-   * flushed, skip them and miss the start of their leader epoch. If the disk is full, the partition
-   * backs off instead, because the fetcher's other partitions wait for this callback.
+   * Passes the partition's next action to the replica fetcher. After a truncation, the checkpoint
+   * files are rewritten first, as in Apache Kafka. Otherwise crash recovery would treat the newly
+   * fetched records as already flushed, skip them and miss the start of their leader epoch. If the
+   * disk is too full to write the checkpoints, the fetcher is told to back off, because its other
+   * partitions are waiting for this callback.
    */
   void reportNextAction(ReplicaFetcherAction next, Consumer<ReplicaFetcherAction> callback) {
     if (checkpointsStale) {

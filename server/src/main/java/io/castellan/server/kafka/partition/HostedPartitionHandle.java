@@ -39,8 +39,8 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
   }
 
   /**
-   * Returns the partition's current role. Read it before the view, which is then at least as new as
-   * the role.
+   * Returns the partition's current role, such as leader or follower. Call this before taking a
+   * snapshot of the log, so that the snapshot is at least as new as the role.
    */
   public PartitionRole role() {
     return partition.role();
@@ -151,9 +151,9 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
   }
 
   /**
-   * Returns true if the append needs no blocking I/O and no compression codec, since a small
-   * compressed batch can expand to gigabytes. Only the first entry of a client's append is ever
-   * decompressed.
+   * Returns true if the append needs no blocking I/O and no compression or decompression.
+   * Decompression can be slow because a small compressed batch can expand to gigabytes. Only the
+   * first batch of a client's append is ever decompressed.
    */
   private boolean canAppendInline(PartitionAppendRequest append) {
     return partition.canAppendWithoutBlocking()
@@ -162,10 +162,10 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
   }
 
   /**
-   * Waits until the whole ISR has everything that is now in the log.
+   * Waits until every ISR member has all records that are now in the log.
    *
-   * @param callback called on the lane with {@code NONE}, {@code REQUEST_TIMED_OUT} or the role's
-   *     error
+   * @param callback called on the lane with {@code NONE}, {@code REQUEST_TIMED_OUT} or an error
+   *     such as {@code NOT_LEADER_OR_FOLLOWER}
    */
   public void awaitReplicas(int timeoutMs, Consumer<ErrorCode> callback) {
     partition.lane().execute(() -> partition.onAwaitReplicas(timeoutMs, callback));
@@ -176,7 +176,10 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
     partition.onFollowerFetch(fetch);
   }
 
-  /** Parks a caught-up follower until the partition changes. Runs on the partition's lane. */
+  /**
+   * Parks a caught-up follower: its fetches skip this partition until the partition changes. Runs
+   * on the partition's lane.
+   */
   public void parkFollower(ParkedFollower follower, int leaderEpoch, LogView seenView) {
     PartitionRole role = partition.role();
     if (role.isLeader()

@@ -113,7 +113,10 @@ final class IsrManager {
     }
   }
 
-  /** Records that a parked follower was caught up as of its last fetch. */
+  /**
+   * Records that a follower whose fetches have been skipping this unchanged partition was caught up
+   * at the time of its last fetch.
+   */
   void onParkedFollowerCaughtUp(int follower, long lastFetchMs) {
     tracker.onCaughtUpWhileParked(follower, lastFetchMs);
   }
@@ -181,8 +184,8 @@ final class IsrManager {
 
   /**
    * Returns true if the error means that the proposed ISR was definitely not committed. An epoch
-   * error means that the partition state changed unnoticed, so the proposed members may be in the
-   * ISR until the controller says otherwise.
+   * error does not prove this: it means that the partition state changed without this leader
+   * noticing, so the proposed members may be in the ISR until the controller sends the new state.
    */
   private static boolean isDefiniteRejection(ErrorCode error) {
     return error == ErrorCode.INELIGIBLE_REPLICA

@@ -58,8 +58,8 @@ final class LogDirCheckpointWriter {
     lane.execute(
         () -> {
           pendingRequestsFor(directory).add(new RefreshRequest(onWritten, onDiskFull));
-          // All requests that arrive during a write share the next one, so deleting a topic
-          // with a thousand partitions takes one or two writes.
+          // All refresh requests that arrive during a checkpoint write are served by the next
+          // write, so deleting a topic with a thousand partitions takes only one or two writes.
           if (refreshing.add(directory)) {
             refreshNow(directory);
           }
@@ -71,7 +71,8 @@ final class LogDirCheckpointWriter {
    * whether the whole disk has failed. Thread-safe.
    */
   void probeDisk(LogDirectory directory) {
-    // forgetting the last written offsets forces the next periodic write
+    // Discarding the cached high watermarks makes the next periodic checkpoint write the file even
+    // if nothing has changed.
     lane.execute(() -> writtenHighWatermarks.remove(directory));
   }
 
@@ -206,9 +207,10 @@ final class LogDirCheckpointWriter {
       LogDirectory directory, Consumer<Set<LogCheckpointOffsets>> onCollected) {
     List<StorageLane> owners = new ArrayList<>();
     logManager.storageLanes().forEach(owners::add);
-    // the counter is accessed only on the checkpoint lane
+    // The counter needs no synchronization, because only the lane that writes checkpoints updates
+    // it.
     int[] remaining = {owners.size()};
-    // the set is accessed only on the checkpoint lane
+    // The set needs no synchronization, because only the lane that writes checkpoints updates it.
     Set<LogCheckpointOffsets> logOffsets = new HashSet<>();
     for (StorageLane owner : owners) {
       owner

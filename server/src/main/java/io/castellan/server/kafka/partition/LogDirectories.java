@@ -51,8 +51,8 @@ public final class LogDirectories implements AutoCloseable {
   private final Map<TopicPartition, FutureLogLocation> futureLogs = new ConcurrentHashMap<>();
 
   /**
-   * The directory of the second log of each partition that has two diverging logs, neither of which
-   * can be deleted safely.
+   * For each partition that has diverging logs in two log directories, the directory of the second
+   * log. Neither log can be deleted safely.
    */
   private final Map<TopicPartition, LogDirectory> conflictingLogs = new ConcurrentHashMap<>();
 
@@ -107,8 +107,8 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Flags possible data loss for logs that were deleted while the broker was down, as for the logs
-   * of a replaced disk.
+   * Flags possible data loss for logs that were deleted while the broker was down, just as it is
+   * flagged for the logs of a replaced disk.
    */
   private void handleMissingLogs(LogDirectory directory) {
     Map<TopicPartition, Long> missing = new TreeMap<>(directory.checkpoints().missingLogs());
@@ -142,8 +142,8 @@ public final class LogDirectories implements AutoCloseable {
       partitionCounts.merge(directory, 1, Integer::sum);
       return;
     }
-    // A move was interrupted during its final swap. One of the two logs may have been appended to
-    // since.
+    // The partition has logs in two directories, because a move between them was interrupted during
+    // the final swap. Either log may have been appended to since.
     Path first = other.directoryOf(partition);
     Path second = directory.directoryOf(partition);
     if (LogTailFingerprint.isPrefixOf(second, first)) {
@@ -252,7 +252,8 @@ public final class LogDirectories implements AutoCloseable {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
         MissingReplicaLogGuard.recordPossiblyLost(directory, assigned);
-        // Persist the flag, because the directory no longer looks new at the next startup.
+        // Persist the possible-data-loss flag, because at the next startup the directory will no
+        // longer look like a new disk.
         directory.markPossibleDataLoss();
         possibleDataLoss = true;
       }
@@ -480,8 +481,8 @@ public final class LogDirectories implements AutoCloseable {
       lastFailure = cause;
       LogDirectory directory = opened.get(path);
       if (directory != null) {
-        // Flag the directory before calling the listener, which shuts the broker down if this was
-        // the last online directory.
+        // Flag possible data loss in the directory before calling the listener, which shuts the
+        // broker down if this was the last online directory.
         directory.markPossibleDataLoss();
       }
       onOffline.accept(path);

@@ -45,16 +45,17 @@ public final class LogMaintenanceScheduler {
       long isrCheckMs) {}
 
   /**
-   * The number of bytes between recovery marks. This bounds how much of each log is scanned after a
-   * process crash, apart from the last few seconds of records.
+   * The number of bytes appended to a log between two recovery marks, the saved positions from
+   * which recovery resumes after a process crash. This bounds how much of each log is scanned,
+   * apart from the last few seconds of records.
    */
   private static final int RECOVERY_MARK_INTERVAL_BYTES = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(LogMaintenanceScheduler.class);
 
   /**
-   * The number of recovery marks written per task, which keeps the lane from being blocked for more
-   * than a few milliseconds.
+   * The number of recovery marks (saved positions from which crash recovery resumes) written per
+   * task. The limit keeps the lane from being blocked for more than a few milliseconds.
    */
   private static final int MARKS_PER_TASK = 10;
 
@@ -65,8 +66,8 @@ public final class LogMaintenanceScheduler {
   private static final long FILE_CHECK_MS = 1000;
 
   /**
-   * The number of active segments per lane that each frequent check covers. The rest are checked at
-   * the checkpoint interval.
+   * The number of active segments per lane that each once-a-second check for externally deleted
+   * files covers. The remaining segments are checked at the checkpoint interval.
    */
   private static final int FILES_PER_CHECK = 256;
 
@@ -175,12 +176,12 @@ public final class LogMaintenanceScheduler {
   }
 
   /**
-   * Applies retention, unless the topic config is unknown, because the broker's default retention
-   * may be shorter.
+   * Applies retention to a partition. Nothing is deleted while the topic config is unknown, because
+   * the broker's default retention may be shorter than the topic's.
    */
   static void applyRetention(Partition partition) {
-    // Run the repair as a separate task, because it may fail for lack of the disk space that
-    // retention frees.
+    // Check for and restore deleted files in a separate step. That can fail on a full disk, and the
+    // failure must not keep retention from freeing space.
     partition.runMaintenance(PartitionLog::checkOpenFiles);
     partition.runMaintenance(
         log -> {
@@ -244,7 +245,8 @@ public final class LogMaintenanceScheduler {
         || pending.isDamaged()
         || partition.log().isClosed()
         || partition.isOffline()) {
-      // nothing is left to check, and any corruption found has already triggered a repair
+      // The CRC check is complete or no longer needed. Any corruption that it found has already
+      // triggered a repair of the log.
       next.run();
       return;
     }
@@ -320,7 +322,10 @@ public final class LogMaintenanceScheduler {
     }
   }
 
-  /** Writes recovery marks, which bound how much is scanned after a process crash. */
+  /**
+   * Saves each log's recovery mark, the position from which recovery resumes scanning after a
+   * process crash.
+   */
   private void writeRecoveryMarks() {
     for (StorageLane owner : logManager.storageLanes()) {
       owner
@@ -330,8 +335,8 @@ public final class LogMaintenanceScheduler {
   }
 
   /**
-   * Writes a few recovery marks at a time, because thousands may be due after startup and appends
-   * must not wait for them.
+   * Saves the crash recovery position of a few logs at a time, because thousands of logs may be due
+   * after startup and appends must not wait for all of them.
    */
   private static void writeSomeRecoveryMarks(
       Lane lane, Iterator<StorageLane.HostedPartition> pending) {
@@ -349,7 +354,8 @@ public final class LogMaintenanceScheduler {
               });
     }
     if (pending.hasNext()) {
-      // Use a delay, because staged appends are committed only when the lane's queue is empty.
+      // Schedule the next batch with a delay, because the lane writes buffered appends only when
+      // its task queue is empty.
       lane.schedule(1, () -> writeSomeRecoveryMarks(lane, pending));
     }
   }
@@ -362,8 +368,8 @@ public final class LogMaintenanceScheduler {
   /**
    * Runs a flush task on the calling thread and reports the result on the partition's lane.
    *
-   * @param sourceLog the log that created the task; the result is ignored if a move has since
-   *     replaced that log
+   * @param sourceLog the log that created the task; the result is ignored if the partition has
+   *     since moved to another log directory and has a new log
    */
   public static void flush(Partition partition, PartitionLog sourceLog, SegmentFlushTask task) {
     StorageException[] failure = new StorageException[1];

@@ -182,8 +182,8 @@ public final class LogManager implements AutoCloseable {
   }
 
   /**
-   * Deletes a future log from a previous process whose move was never resumed, so that it does not
-   * outlive its topic.
+   * Deletes a future log that was left by an earlier broker run and whose move was never resumed,
+   * so that the future log does not outlive its topic.
    */
   void deleteFutureLog(StorageLane owner, TopicPartition topicPartition) {
     LogDirectories.FutureLogLocation futureLog = directories.takeFutureLog(topicPartition);
@@ -216,7 +216,8 @@ public final class LogManager implements AutoCloseable {
     TopicPartition topicPartition = partition.topicPartition();
     StorageLane owner = owner(topicPartition);
     LogDirectory source = directories.directoryOf(topicPartition);
-    partition.topicIdState().cancelPendingWrite(); // the pending file belongs to the old directory
+    // A pending partition.metadata write would go to the old log directory, so cancel it.
+    partition.topicIdState().cancelPendingWrite();
     long nowMs = clock.wallClockMs();
     PartitionLog promoted =
         target.promoteFuture(
@@ -234,11 +235,13 @@ public final class LogManager implements AutoCloseable {
       try {
         source.deleteLog(previous, owner.deletions(), nowMs);
       } catch (StorageException e) {
-        onWriteFailure(source, e); // the next startup finds both logs and keeps the new one
+        // If the old log cannot be deleted, the next startup finds both logs and keeps the new one.
+        onWriteFailure(source, e);
       }
       refreshCheckpoints(source);
     }
-    // without a recovery point, a crash would make recovery scan the whole new log
+    // Checkpoint the new log's recovery point now. Without it, recovery after a crash would scan
+    // the whole log.
     refreshCheckpoints(target);
   }
 

@@ -64,10 +64,10 @@ final class MissingReplicaLogGuard {
   }
 
   /**
-   * Returns the reason that a missing log must not be created, or an empty string if it may be.
+   * Returns why a missing log must not be created, or an empty string if creating it is safe.
    *
    * @param brokerId this broker's id
-   * @param stats counts each data loss that this prevents
+   * @param stats counts each case in which refusing to create the log prevents data loss
    */
   String reasonNotToCreate(
       LeaderAndIsrState partitionState, int brokerId, PartitionReplicationStats stats) {

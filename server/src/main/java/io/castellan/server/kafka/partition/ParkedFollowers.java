@@ -6,8 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caught-up followers that are parked on one partition, each with the log view that it last
- * saw. There is at most one entry per broker. Owned by the partition's lane.
+ * The caught-up followers that are parked on one partition, meaning that their fetches skip it
+ * until it changes. Each is stored with the log snapshot that it last saw, and there is at most one
+ * entry per broker. Owned by the partition's lane.
  */
 final class ParkedFollowers {
   private record Entry(ParkedFollower follower, LogView seenView) {}
@@ -16,9 +17,10 @@ final class ParkedFollowers {
   private List<Entry> entries = List.of();
 
   /**
-   * Parks a follower, replacing any earlier entry of the same broker.
+   * Registers a caught-up follower to be woken when the partition changes, replacing any earlier
+   * entry of the same broker.
    *
-   * @param seenView the log view that the follower has caught up with
+   * @param seenView the snapshot of the log that the follower has caught up with
    */
   void add(ParkedFollower follower, LogView seenView) {
     if (entries.isEmpty()) {
@@ -30,8 +32,8 @@ final class ParkedFollowers {
       if (previous.brokerId() == follower.brokerId()) {
         entries.set(i, added);
         if (!previous.equals(follower)) {
-          // The replaced entry belongs to another fetch session, which may still be the broker's
-          // current one, so wake it.
+          // The replaced entry belongs to another fetch session of the same follower. The follower
+          // may still be using that session, so wake it.
           previous.wake(true);
         }
         return;
@@ -41,9 +43,9 @@ final class ParkedFollowers {
   }
 
   /**
-   * Wakes the followers that have not seen this log view.
+   * Wakes the waiting followers that have not yet seen this snapshot of the log.
    *
-   * @param isrManager receives the last caught-up time of each follower that is unparked; may be
+   * @param isrManager receives the last caught-up time of each follower that stops waiting; may be
    *     null
    */
   void onLogChanged(LogView currentView, @Nullable IsrManager isrManager) {
@@ -53,8 +55,8 @@ final class ParkedFollowers {
         continue;
       }
       if (entry.seenView.logEndOffset() == currentView.logEndOffset()) {
-        // The follower still has all records, so it stays parked and its delayed fetch keeps
-        // waiting.
+        // The log end offset is unchanged, so the follower is still caught up and its delayed fetch
+        // keeps waiting.
         entries.set(i, new Entry(entry.follower, currentView));
         entry.follower.wake(false);
         continue;
@@ -68,8 +70,8 @@ final class ParkedFollowers {
   }
 
   /**
-   * Wakes all followers after an ISR change, because one outside the ISR must report its offset
-   * even if the log is unchanged.
+   * Wakes all waiting followers after an ISR change. A follower that was removed from the ISR must
+   * report its fetch offset to rejoin, even if the log is unchanged.
    *
    * @param isrManager receives each follower's last caught-up time; may be null
    */

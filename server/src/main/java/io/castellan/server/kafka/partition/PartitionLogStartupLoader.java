@@ -175,8 +175,8 @@ final class PartitionLogStartupLoader {
   }
 
   /**
-   * Logs at DEBUG only, because thousands of small logs would flood the output. The periodic
-   * progress line covers a long recovery.
+   * Logs that a segment is being recovered. The level is DEBUG, because thousands of small logs
+   * would flood the output and the periodic progress line already covers a long recovery.
    */
   private static void onSegment(TopicPartition partition, Path segment, int remaining) {
     log.debug(

@@ -141,7 +141,9 @@ final class ReplicaDataLossHandler implements PartitionLogCallbacks {
     }
     partition.onStop();
     if (!inSync && partitionState.leader() < 0) {
-      return true; // an unclean election may still need the records after the gap
+      // Do not truncate while the partition has no leader, because an unclean election may still
+      // need the records that follow the lost ones.
+      return true;
     }
     PartitionLog local = partition.log();
     if (!inSync) {

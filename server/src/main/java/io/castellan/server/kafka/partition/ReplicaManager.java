@@ -58,7 +58,10 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     /** Called after a partition has become a leader or a follower. */
     default void onRoleChanged(Partition partition) {}
 
-    /** Called before the log of a partition is deleted, or after it is renamed to stray. */
+    /**
+     * Called before the log of a partition is deleted, or after its directory has been renamed with
+     * the {@code -stray} suffix.
+     */
     default void onDeleted(TopicPartition topicPartition) {}
   }
 
@@ -138,8 +141,9 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   /**
-   * Reports a log that ends below its checkpointed high watermark. After a power loss, the whole
-   * directory is reported instead.
+   * Reports a log that ends below its checkpointed high watermark and has therefore lost committed
+   * records. After a power loss, possible data loss is reported for the whole log directory
+   * instead.
    */
   private static void checkForLostRecords(Partition partition, LogDirectory directory) {
     PartitionLog opened = partition.log();
@@ -210,9 +214,10 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   /**
-   * Applies a partition state and completes the result. If an earlier topic's log was renamed to
-   * stray, the result waits until the checkpoints have dropped its offsets; otherwise, after a
-   * crash, its log start offset would truncate the new log.
+   * Applies a LeaderAndIsr partition state and completes the result. If the log of an earlier topic
+   * with the same name was renamed to a {@code -stray} directory, the result waits until that log's
+   * offsets are removed from the checkpoints. Otherwise, after a crash, its log start offset would
+   * truncate the new log.
    */
   private void applyAndRespond(
       StorageLane owner, LeaderAndIsrState partitionState, CompletableFuture<ErrorCode> result) {
@@ -227,12 +232,14 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   /**
-   * Returns true if the partition already has this state. A new controller resends the state of
-   * every partition, and the unchanged ones need not go to a lane.
+   * Returns true if the partition already has this LeaderAndIsr state. A new controller resends the
+   * state of every partition, and unchanged states need not be queued on a storage lane.
    */
   private boolean isAlreadyApplied(LeaderAndIsrState partitionState) {
     if (stopsInFlight.get() > 0) {
-      return false; // a queued StopReplica may remove the role before this state is applied
+      // A queued StopReplica request may still stop the partition, in which case this state has to
+      // be applied again.
+      return false;
     }
     HostedPartitionHandle served = registry.find(partitionState.topicPartition());
     LogDirectory currentDirectory = directories.directoryOf(partitionState.topicPartition());
@@ -322,8 +329,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private StorageLane.@Nullable HostedPartition createPartition(
       StorageLane owner, LeaderAndIsrState partitionState, TopicConfig config) {
     TopicPartition topicPartition = partitionState.topicPartition();
-    // The partition already has a directory if its log exists but is corrupt, or if a full disk
-    // prevented opening it.
+    // The partition may already be assigned to a log directory: its log may exist but be corrupt,
+    // or a full disk may have prevented opening it.
     LogDirectory currentDirectory = directories.directoryOf(topicPartition);
     String reason = corruptLogs.getOrDefault(topicPartition, "");
     if (reason.isEmpty() && currentDirectory == null) {
@@ -386,9 +393,10 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   /**
-   * Renames the log of an earlier topic with the same name to stray, as is needed after ZooKeeper
-   * loses its data. Refuses if this broker would then lead an existing partition with an empty log,
-   * because the id in ZooKeeper may be the wrong one (KAFKA-14190).
+   * Sets aside the log of an earlier topic with the same name by renaming it with the {@code
+   * -stray} suffix, as is needed after ZooKeeper loses its data. Refuses if this broker would then
+   * lead an existing partition with an empty log, because the topic id in ZooKeeper may be the
+   * wrong one (KAFKA-14190).
    *
    * @return false if the log is kept and the partition cannot be served
    */
@@ -514,7 +522,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         logManager.onWriteFailure(currentDirectory, e);
       }
       if (e.isRetriable()) {
-        // The report makes the controller resend StopReplica, which retries the deletion.
+        // Notifying the controller makes it resend StopReplica, which retries the deletion.
         owner.lane().schedule(DELETION_RETRY_MS, this::reportToController);
       }
       return ErrorCode.KAFKA_STORAGE_ERROR;

@@ -9,12 +9,12 @@ import java.util.List;
  * and then acknowledged. Owned by the partition's lane.
  */
 final class StagedPartitionAppends {
-  /** A staged append and the result to report once it is written. */
+  /** A buffered append and the result to report once it has been written. */
   record Entry(PartitionAppendRequest append, LogAppendResult result) {}
 
   /**
-   * The size limit of one group write. Larger writes are no cheaper per byte and hold request
-   * buffers for longer.
+   * The maximum number of bytes of buffered appends that are written together. Larger writes are no
+   * cheaper per byte and hold request buffers for longer.
    */
   private static final int MAX_BYTES = 512 * 1024;
 
@@ -27,7 +27,10 @@ final class StagedPartitionAppends {
     return staged.isEmpty();
   }
 
-  /** Adds an append. Returns true if the group is full and should be written now. */
+  /**
+   * Buffers an append. Returns true if the buffered appends have reached the size limit and should
+   * be written now.
+   */
   boolean add(PartitionAppendRequest append, LogAppendResult result) {
     staged.add(new Entry(append, result));
     bytes += append.records().readableBytes();

@@ -57,8 +57,8 @@ final class StaleLogCheckpointTracker {
   void onDiskFull(LogDirectory directory, StorageException cause) {
     for (PendingDeletion deleted : pending.values()) {
       if (deleted.directory == directory) {
-        // Set the error before completing the result, because the topic may be recreated right
-        // afterwards.
+        // Record the disk-full error before completing the StopReplica result, because the topic
+        // may be recreated right afterwards and that must fail.
         deleted.diskFullError = cause;
         deleted.result.complete(ErrorCode.NONE);
       }
@@ -68,7 +68,8 @@ final class StaleLogCheckpointTracker {
   /**
    * Checks that a new log may be created for a partition.
    *
-   * @throws StorageException if a full disk has kept its deleted predecessor in the checkpoints
+   * @throws StorageException if a deleted log with the same name is still listed in the checkpoints
+   *     because the disk is full
    */
   void checkCanCreate(TopicPartition partition, LogDirectory directory) {
     PendingDeletion deleted = pending.get(partition);

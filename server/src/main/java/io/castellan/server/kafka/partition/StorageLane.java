@@ -121,7 +121,7 @@ final class StorageLane {
   }
 
   /**
-   * Registers a partition whose staged appends must be committed once the lane has run its queued
+   * Registers a partition whose buffered appends must be written once the lane has run its queued
    * tasks.
    */
   void onStaged(Partition partition) {
@@ -161,7 +161,8 @@ final class StorageLane {
     try {
       deletions.deleteDue(nowMs);
     } catch (StorageException e) {
-      // The file is already unused and the next startup deletes it, so the log is unaffected.
+      // The failed deletion does not affect the log: the file is already unused, and the next
+      // startup deletes it.
       log.warn(
           "Failed to delete an obsolete log segment file; the next startup will retry reason={}",
           e.getMessage());

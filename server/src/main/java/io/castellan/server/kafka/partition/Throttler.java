@@ -54,7 +54,10 @@ public final class Throttler {
     startPeriod(nanoTime.getAsLong());
   }
 
-  /** Records bytes read or written, without sleeping. Idle time earns no credit. */
+  /**
+   * Records bytes read or written, without sleeping. Time spent idle does not allow a later burst
+   * above the rate limit.
+   */
   public void record(int count) {
     long now = nanoTime.getAsLong();
     if (excessNanos(now) == 0) {
@@ -77,7 +80,10 @@ public final class Throttler {
     return stopped.getCount() == 0;
   }
 
-  /** Returns how far the current period is ahead of the rate limit, or 0. */
+  /**
+   * Returns how many nanoseconds of waiting would bring the current period's I/O down to the rate
+   * limit, or 0 if it is within the limit.
+   */
   private double excessNanos(long now) {
     double rate = bytesPerSecond.getAsDouble();
     if (rate >= UNLIMITED || bytes == 0) {

@@ -51,7 +51,10 @@ public final class ClientQuotaManager {
     }
   }
 
-  /** Above this number of sensors, creating one triggers the eviction of idle ones. */
+  /**
+   * When there are more quota sensors than this, creating another one triggers the eviction of idle
+   * sensors.
+   */
   private static final int EVICTION_THRESHOLD = 1024;
 
   /**
@@ -161,7 +164,7 @@ public final class ClientQuotaManager {
     return (int) throttleMs;
   }
 
-  /** Reverts usage that was recorded but did not happen. */
+  /** Subtracts usage that was charged to a client's quota but did not take place. */
   public void unrecord(ClientQuotaType quotaType, String user, String client, double amount) {
     ResolvedQuota quota = snapshot.find(quotaType, user, client);
     if (quota != null) {
@@ -285,7 +288,10 @@ public final class ClientQuotaManager {
         nowMs);
   }
 
-  /** Removes sensors that have been idle so long that a new one would behave the same. */
+  /**
+   * Removes the quota sensors that have been idle for so long that they no longer affect
+   * throttling.
+   */
   private void evictIdleSensors(long nowMs) {
     long windowSpanMs =
         Math.max(

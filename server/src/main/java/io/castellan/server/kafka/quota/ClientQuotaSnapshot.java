@@ -75,7 +75,10 @@ public final class ClientQuotaSnapshot {
     return found;
   }
 
-  /** Returns a snapshot with default quotas for client IDs that have no other. */
+  /**
+   * Returns a snapshot that also has default quotas, which apply to client IDs for which no quota
+   * is configured.
+   */
   ClientQuotaSnapshot withDefaults(Map<ClientQuotaType, Double> defaultQuotas) {
     if (defaultQuotas.isEmpty()) {
       return this;

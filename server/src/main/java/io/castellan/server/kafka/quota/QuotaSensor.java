@@ -38,7 +38,7 @@ final class QuotaSensor {
         : rate.msUntilBelow(limit, nowMs);
   }
 
-  /** Reverts usage that was recorded but did not happen. */
+  /** Subtracts usage that was charged to the quota but did not take place. */
   void unrecord(double amount, long nowMs) {
     rate.add(-amount, nowMs);
   }

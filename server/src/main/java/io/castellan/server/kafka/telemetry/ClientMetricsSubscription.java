@@ -45,7 +45,10 @@ public record ClientMetricsSubscription(
       this.invalidPattern = invalidPattern;
     }
 
-    /** Returns whether a match pattern is invalid, which has its own error code. */
+    /**
+     * Returns whether the subscription was rejected because of an invalid match pattern. That case
+     * is reported with a different error code.
+     */
     public boolean isInvalidPattern() {
       return invalidPattern;
     }

@@ -171,8 +171,8 @@ public final class ClientTelemetryManager {
   }
 
   /**
-   * Recomputes a client's subscription if the subscriptions have changed, and resets its
-   * throttling.
+   * Recomputes a client's subscription if the configured subscriptions have changed, and resets the
+   * check that rejects requests sent too early.
    */
   private void refresh(TelemetryClientState client, Uuid id, Map<String, String> attributes) {
     SubscriptionSet current = subscriptionSet;
@@ -292,7 +292,8 @@ public final class ClientTelemetryManager {
           });
       return ErrorCode.NONE;
     } catch (StorageException nativeLibraryMissing) {
-      // The missing native compression library was already logged when it failed to load.
+      // The native compression library is missing. Nothing is logged here, because the failure was
+      // logged when the library failed to load.
       return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
     } catch (DecodeException | IOException malformed) {
       log.debug("Cannot decode metrics pushed by a client reason={}", malformed.getMessage());
@@ -398,7 +399,8 @@ public final class ClientTelemetryManager {
           (key, client) -> {
             if (client.subscriptionsVersion != current.version) {
               retainSelected(
-                  // The client has not been seen since the subscriptions changed.
+                  // The subscriptions have changed since this client's last request, so drop its
+                  // series that are no longer subscribed.
                   client, prefixes);
             }
             client.samples.forEach(

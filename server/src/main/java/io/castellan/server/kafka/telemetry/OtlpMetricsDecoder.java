@@ -84,7 +84,8 @@ final class OtlpMetricsDecoder {
     String name = "";
     for (int field = metric.nextField(); field != 0; field = metric.nextField()) {
       switch (field) {
-        // Encoders write fields in order, so the name comes first.
+        // Protobuf encoders write fields in field number order, so the metric name is read before
+        // its data points.
         case 1 -> name = metric.readString();
         case 5 -> readPoints(name, Kind.GAUGE, metric.readMessage());
         case 7 -> readSum(name, metric.readMessage());

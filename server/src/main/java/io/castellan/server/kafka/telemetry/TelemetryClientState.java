@@ -79,7 +79,8 @@ final class TelemetryClientState {
   /**
    * Stores a data point.
    *
-   * @param maxBytes the value of {@link #bytes} that a new series must not exceed
+   * @param maxBytes the limit on {@link #bytes}; a point that would start a new series is dropped
+   *     if the series would exceed it
    * @return false if the point is dropped
    */
   boolean store(String name, Map<String, String> labels, Kind kind, double value, long maxBytes) {

@@ -40,7 +40,10 @@ final class ConsumerLagFetcher {
 
   private static final long LATEST = -1;
 
-  /** Transient errors while coordinators and leaders move. */
+  /**
+   * The errors that are transient, because they occur while group coordinators and partition
+   * leaders move to other brokers.
+   */
   private static final Set<ErrorCode> RETRIABLE_ERRORS =
       EnumSet.of(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -64,7 +67,7 @@ final class ConsumerLagFetcher {
   }
 
   /**
-   * The result of one collection.
+   * The result of one attempt to fetch the lags.
    *
    * @param lags the lags that could be determined
    * @param errors descriptions of what could not be determined, and why
@@ -111,7 +114,7 @@ final class ConsumerLagFetcher {
     throw last;
   }
 
-  /** The state of one collection across all brokers. */
+  /** The state of one attempt to fetch the lags from all brokers. */
   private final class CollectionRun {
     private final Map<String, Map<TopicPartition, Long>> committed = new TreeMap<>();
     private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
@@ -231,8 +234,8 @@ final class ConsumerLagFetcher {
               shareGroupLags.add(
                   new GroupLag(group, topicPartition, start, start + partition.lag()));
             } else if (version < SHARE_OFFSETS_VERSION_WITH_LAG && partition.startOffset() >= 0) {
-              // This broker reports no lag, so compute it from the start offset, as from a consumer
-              // group's committed offset.
+              // This broker is too old to report share group lag. Compute the lag from the
+              // share-partition start offset, treating it like a consumer group's committed offset.
               committed
                   .computeIfAbsent(group, name -> new TreeMap<>())
                   .put(topicPartition, partition.startOffset());

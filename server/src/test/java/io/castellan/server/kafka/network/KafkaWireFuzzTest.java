@@ -217,8 +217,8 @@ class KafkaWireFuzzTest implements FuzzTarget {
       Codecs codecs, Class<T> type, short version, Record message) {
     Codec<T> codec = codecs.of(type, version);
     List<Object> parts = new ArrayList<>();
-    // Record batches can only be encoded into a frame. The message is wrapped as an ApiVersions
-    // response because that header has a fixed size.
+    // Record batches can be encoded only as part of a complete frame. The message is therefore
+    // framed as an ApiVersions response, whose header has a fixed size and is easy to strip.
     OutboundFrame.response(
             UnpooledByteBufAllocator.DEFAULT,
             ApiKey.API_VERSIONS,

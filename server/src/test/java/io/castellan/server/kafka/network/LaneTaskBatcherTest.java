@@ -35,7 +35,7 @@ class LaneTaskBatcherTest {
   }
 
   @Test
-  void slowTaskIsNotRunInlineByAnotherThread() {
+  void taskMarkedSlowRunsOnlyOnLanesOwnThread() {
     LaneTaskBatcher batcher = new LaneTaskBatcher();
     try (Lane lane = lane("lent")) {
       for (int round = 0; round < 200; round++) {
@@ -50,13 +50,14 @@ class LaneTaskBatcherTest {
   }
 
   @Test
-  void runsTasksOfIdleLaneInlineUnlessMarkedSlow() {
+  void callerRunsTasksOfIdleLaneItselfUnlessOneIsMarkedSlow() {
     LaneTaskBatcher batcher = new LaneTaskBatcher();
     AtomicReference<Thread> ranOn = new AtomicReference<>();
     try (Lane lane = lane("lent")) {
       long deadlineNanos = System.nanoTime() + 30_000_000_000L;
       while (ranOn.get() != Thread.currentThread()) {
-        // The lane's thread may not have parked yet.
+        // Retry until a task runs on this thread, which is possible only once the lane's own thread
+        // is idle.
         assertTrue(System.nanoTime() < deadlineNanos, "no task ran on the calling thread");
         batcher.begin();
         batcher.execute(lane, () -> ranOn.set(Thread.currentThread()), true);

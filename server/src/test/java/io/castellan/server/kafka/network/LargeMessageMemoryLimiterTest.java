@@ -75,7 +75,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void defaultsScaleWithHeapAndPropertiesAreValidated() {
+  void requestLimitDefaultsScaleWithHeapAndInvalidSystemPropertyIsRejected() {
     assertEquals(262_144, limits.client().maxEntries());
     assertEquals(
         300_000, KafkaRequestResourceLimits.of(name -> null, 1024 * MIB).client().maxEntries());
@@ -101,7 +101,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void errorResponseEncodesInEveryVersionWithTopLevelError() throws Exception {
+  void rejectionResponseCanBeEncodedForEveryApiVersionWithTopLevelErrorCode() throws Exception {
     int encoded = 0;
     for (ApiKey api : ApiKey.values()) {
       Class<? extends Record> type =

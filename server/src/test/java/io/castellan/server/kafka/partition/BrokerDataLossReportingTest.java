@@ -52,7 +52,7 @@ class BrokerDataLossReportingTest {
    * must keep the clean shutdown file.
    */
   @Test
-  void failedStartupPreservesCleanShutdown() throws Exception {
+  void failedStartupKeepsCleanShutdownFile() throws Exception {
     assertPossibleDataLoss(false);
     simulateHostCrash();
     Files.createFile(root.resolve(CLEAN_SHUTDOWN_FILE));
@@ -109,12 +109,12 @@ class BrokerDataLossReportingTest {
   }
 
   /**
-   * A clean shutdown must skip the next recovery even if the controller has not been notified of
-   * the possible data loss. Otherwise a slow startup that the operator interrupts would be followed
-   * by an equally slow one.
+   * After a clean shutdown, the next startup must skip log recovery even if the controller has not
+   * yet been notified of possible data loss. Otherwise a slow startup that the operator interrupts
+   * would be followed by an equally slow one.
    */
   @Test
-  void recoveryIsNotRepeatedWhileDataLossFlagIsPending() throws Exception {
+  void cleanShutdownSkipsLogRecoveryEvenIfDataLossIsStillUnreported() throws Exception {
     assertPossibleDataLoss(false);
     simulateHostCrash();
     for (int i = 0; i < 2; i++) {
@@ -144,7 +144,10 @@ class BrokerDataLossReportingTest {
     assertPossibleDataLoss(false);
   }
 
-  /** An Apache Kafka broker records no boot id when it runs on the directory. */
+  /**
+   * An Apache Kafka broker that uses the log directory does not record the Linux boot id, which
+   * Castellan uses to detect a host crash.
+   */
   @Test
   void crashOfApacheBrokerAfterCleanShutdownDoesNotFlagDataLoss() throws Exception {
     assertPossibleDataLoss(false);
@@ -157,7 +160,8 @@ class BrokerDataLossReportingTest {
   }
 
   /**
-   * Starts with possible data loss and shuts down cleanly, twice, without notifying a controller.
+   * Twice starts a broker that has possible data loss and shuts it down cleanly, without reporting
+   * the loss to a controller.
    */
   private void restartTwiceWithoutController(List<TopicPartition> assigned) {
     for (int i = 0; i < 2; i++) {
@@ -170,8 +174,8 @@ class BrokerDataLossReportingTest {
   }
 
   /**
-   * Starts a broker, checks its possible-data-loss flag, clears it as after registration, and
-   * simulates a process crash.
+   * Starts a broker, asserts the value of its possible-data-loss flag, clears the flag as a
+   * registered broker would, and simulates a process crash.
    */
   private void assertPossibleDataLoss(boolean expected) {
     try (LogDirectories directories = LogDirectories.open(List.of(root))) {

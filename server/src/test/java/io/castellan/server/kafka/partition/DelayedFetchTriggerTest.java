@@ -35,7 +35,7 @@ class DelayedFetchTriggerTest {
   @Test
   void detectsAppendBetweenReadAndRegistration() {
     DelayedFetchTrigger trigger = fetch(1, -1);
-    first.append(10); // the fetch is not registered yet
+    first.append(10); // The delayed fetch has not been registered with the partition yet.
     trigger.start();
     assertEquals(0, woken.get());
     laneOne.runOnce();
@@ -71,7 +71,7 @@ class DelayedFetchTriggerTest {
   }
 
   @Test
-  void idlePartitionPurgesFetchesWokenByOtherPartitions() {
+  void idlePartitionRemovesDelayedFetchesCompletedByOtherPartitions() {
     for (int i = 0; i < 10_000; i++) {
       start(1, -1);
       first.append(1);

@@ -32,7 +32,7 @@ class ExternallyDeletedLogFilesTest {
   private static final int SELF = ReplicaManagerFixture.BROKER;
   private static final List<Integer> BOTH_REPLICAS = List.of(SELF, 8);
 
-  /** With this config, each segment holds two single-letter batches. */
+  /** With this config, each segment holds two batches, each containing a one-letter record. */
   private static final Map<String, String> CONFIG =
       Map.of("segment.bytes", "150", "index.interval.bytes", "1", "retention.ms", "-1");
 
@@ -75,7 +75,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void appendsToDeletedActiveSegmentSurviveCrashAfterRepair() throws Exception {
+  void recordsAppendedToDeletedActiveSegmentSurviveCrashOnceFileIsRestored() throws Exception {
     ReplicaManagerFixture first = start();
     first.becomeLeader(PARTITION, 1);
     first.assertAppends(PARTITION, "a");
@@ -149,7 +149,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void replicaWithLogBelowCheckpointedHighWatermarkLeadsOnlyAsSoleIsrMember() throws Exception {
+  void replicaThatLostCommittedRecordsBecomesLeaderOnlyIfAloneInIsr() throws Exception {
     fill();
     delete(root.resolve("one-0/00000000000000000004.log"));
     try (ReplicaManagerFixture broker = start()) {
@@ -209,7 +209,7 @@ class ExternallyDeletedLogFilesTest {
         "one-0/partition.metadata",
         "one-0/leader-epoch-checkpoint"
       })
-  void rebuildsZeroedFileWithWarning(String name) throws Exception {
+  void metadataFileOverwrittenWithZerosIsRebuiltWithOneWarning(String name) throws Exception {
     fill();
     Files.write(root.resolve(name), new byte[32]);
     for (int warnings = 1; warnings >= 0; warnings--) {
@@ -224,7 +224,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void missingPartitionDirectoryBlocksLeadershipIfReplicated() throws Exception {
+  void replicaWithMissingDirectoryRefusesLeadershipIfOtherReplicasExist() throws Exception {
     fill();
     delete(root.resolve("one-0"));
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
@@ -240,7 +240,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void logWithOtherTopicIdIsRenamedToStrayOnlyIfTopicIsNew() throws Exception {
+  void logWithDifferentTopicIdIsSetAsideOnlyIfTopicWasJustCreated() throws Exception {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {
@@ -261,7 +261,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void retentionWaitsForTopicConfig() {
+  void retentionDeletesNothingUntilTopicConfigIsKnown() {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {

@@ -57,7 +57,7 @@ class FollowerPartitionTest {
    * each of thousands of new logs would block it.
    */
   @Test
-  void topicIdFileIsAwaitedOnlyBeforeFirstRecord() throws Exception {
+  void followerWaitsForPartitionMetadataFileOnlyBeforeAppendingFirstRecord() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     List<Runnable> diskTasks = Collections.synchronizedList(new ArrayList<>());
     try (ReplicaManagerFixture broker =
@@ -116,11 +116,11 @@ class FollowerPartitionTest {
   }
 
   /**
-   * If num.replica.fetchers changes while a new leader epoch starts, the handle of the old epoch
-   * can reach the fetcher after the handle of the new one.
+   * If num.replica.fetchers changes just as a new leader epoch starts, a fetcher can be given the
+   * partition for the old epoch after it was given the partition for the new epoch.
    */
   @Test
-  void staleHandleDoesNotReplaceCurrentHandleInFetcher() throws Exception {
+  void fetcherIgnoresPartitionAddedWithOlderLeaderEpoch() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     BlockingQueue<Integer> connectAttempts = new LinkedBlockingQueue<>();
     try (NettyTransport transport = NettyTransport.open("test-io", 1);
@@ -237,7 +237,8 @@ class FollowerPartitionTest {
       disk.setFreeSpace(10);
       assertInstanceOf(ReplicaFetcherAction.BackOff.class, send(follower, 1, 1));
       disk.heal();
-      // The disk-full check must pass both before the fetch and when its records arrive.
+      // The follower checks for a full disk both before it fetches and when the records arrive, so
+      // retry until both checks pass.
       ReplicaManagerFixture.await(
           () ->
               runStep(follower::resume) instanceof ReplicaFetcherAction.SendRequest

@@ -128,11 +128,11 @@ class LeaderPartitionTest {
   }
 
   /**
-   * A follower rejoins the ISR only by fetching the partition, so it must not stay parked once it
-   * is removed.
+   * A follower rejoins the ISR only by fetching the partition. Once it is removed from the ISR, its
+   * fetches must therefore stop skipping the idle partition.
    */
   @Test
-  void isrShrinkWakesParkedFollower() throws Exception {
+  void isrShrinkWakesFollowerWaitingOnIdlePartition() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     ReplicaManagerFixture.await(
@@ -149,16 +149,18 @@ class LeaderPartitionTest {
 
     shrink.callback().accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF), false, 1));
     ReplicaManagerFixture.await(() -> woken.get() == 1);
-    park(8, woken); // a follower outside the ISR is woken again at once
+    // A follower outside the ISR may not wait on the idle partition, so it is woken again
+    // immediately.
+    park(8, woken);
     assertEquals(2, woken.get());
   }
 
   /**
-   * A follower must stay registered for appends after a change of the log start offset wakes it.
-   * Otherwise an acks=all append would wait for the follower's fetch to time out.
+   * A waiting follower that is notified of a new log start offset must still be woken by the next
+   * append. Otherwise an acks=all append would wait for the follower's fetch to time out.
    */
   @Test
-  void parkedFollowerIsWokenByAppendAfterLogStartOffsetMoves() throws Exception {
+  void waitingFollowerIsWokenByAppendAfterLogStartOffsetMoves() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     fetch(8, 1);
@@ -208,11 +210,12 @@ class LeaderPartitionTest {
   void replicaOnReplacedDiskDoesNotLeadWithEmptyLog() throws Exception {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     List<Integer> both = List.of(SELF, 8);
-    // A new partition may arrive without isNew after a controller failover.
+    // After a controller failover, the LeaderAndIsr request for a new partition may lack the isNew
+    // flag.
     assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("made", 0), 4, both, both));
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(ORDERS, 4, both, both));
-    // The controller then leaves the partition leaderless. Creating the log now would let it become
-    // leader next.
+    // After the storage error, the controller leaves the partition without a leader. The broker
+    // must still not create an empty log, which could be elected leader next.
     assertEquals(
         ErrorCode.KAFKA_STORAGE_ERROR, broker.applyLeaderAndIsr(ORDERS, -1, 5, both, both));
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(ORDERS, 6, both, both));
@@ -228,7 +231,7 @@ class LeaderPartitionTest {
    * records of the replica that is still in the ISR.
    */
   @Test
-  void lostLogIsLoggedAsWarningNotErrorWhileAnotherIsrMemberCanLead() {
+  void missingLogIsOnlyAWarningWhileAnotherIsrMemberCanLead() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     Logger logger = (Logger) LoggerFactory.getLogger(ReplicaManager.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -276,7 +279,7 @@ class LeaderPartitionTest {
    * offset.
    */
   @Test
-  void offsetIsReadableOnAllIsrOnlyWithinCommonRange() {
+  void offsetIsReadableFromFollowersOnlyIfEveryIsrMemberHasIt() {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.send(ORDERS, ACKS_ALL, "one");
     broker.send(ORDERS, ACKS_ALL, "two");

@@ -105,7 +105,7 @@ class LogDirCheckpointWriterTest {
    * and space may be freed only when the log's files are removed.
    */
   @Test
-  void fullDiskAllowsDeletionButDelaysRecreation() throws Exception {
+  void fullDiskAllowsTopicDeletionButDelaysRecreatingTheTopic() throws Exception {
     createLogWithAdvancedStartOffset(root);
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker = start(disk.root())) {

@@ -127,7 +127,7 @@ class LogDirFailureTest {
   }
 
   @Test
-  void stagedAppendFailsIfMaintenanceCommitHitsFullDisk() throws Exception {
+  void bufferedAppendFailsWhenMaintenanceTaskWritesItToFullDisk() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
@@ -235,7 +235,7 @@ class LogDirFailureTest {
     }
   }
 
-  /** A roll writes the staged appends and then fails to create the next segment. */
+  /** A segment roll writes the buffered appends and then fails to create the next segment. */
   @Test
   void acknowledgesAppendsWrittenBeforeRollHitsFullDisk() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);

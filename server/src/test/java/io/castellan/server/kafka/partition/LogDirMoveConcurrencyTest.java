@@ -86,7 +86,7 @@ class LogDirMoveConcurrencyTest {
   }
 
   @Test
-  void flushOfReplacedLogDoesNotFailDirectory() {
+  void flushOfOldLogAfterMoveDoesNotTakeDirectoryOffline() {
     PartitionLog oldLog = partition.log();
     SegmentFlushTask task = onLane(oldLog::pendingFlush);
     assertNotNull(task);
@@ -96,7 +96,7 @@ class LogDirMoveConcurrencyTest {
   }
 
   @Test
-  void compactionOfReplacedLogIsAborted() {
+  void compactionOfOldLogIsAbortedAfterMove() {
     AtomicBoolean moved = new AtomicBoolean();
     LogCleanerThreadResources resources =
         new LogCleanerThreadResources(
@@ -127,7 +127,7 @@ class LogDirMoveConcurrencyTest {
   }
 
   @Test
-  void movedLogKeepsStartOffsetAdvancedDuringCopy() {
+  void logStartOffsetAdvancedDuringMoveIsKeptInNewDirectory() {
     LogDirectory directory = broker.directories.online(target);
     assertNotNull(directory);
     LogDirMove move = new LogDirMove(partition, directory, null, partition.lane());

@@ -68,7 +68,7 @@ class PendingTopicIdWriteTest {
   }
 
   @Test
-  void reportsWriteFailureToEveryCaller() throws Exception {
+  void reportsTopicIdWriteFailureToEveryCaller() throws Exception {
     Files.createDirectories(directory.resolve("partition.metadata.tmp"));
     PendingTopicIdWrite pendingWrite = new PendingTopicIdWrite(directory, ID);
     assertThrows(StorageException.class, pendingWrite::write);

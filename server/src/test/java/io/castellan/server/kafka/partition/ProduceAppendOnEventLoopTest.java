@@ -31,7 +31,8 @@ class ProduceAppendOnEventLoopTest {
     "NONE, compression.type, gzip",
     "NONE, flush.messages, 1000"
   })
-  void compressedOrFlushedAppendsRunOnLaneThread(Compression codec, String setting, String value) {
+  void appendsThatNeedDecompressionOrFsyncDoNotRunOnEventLoop(
+      Compression codec, String setting, String value) {
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(setting, value))) {
       assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 1));

@@ -178,12 +178,18 @@ public final class ReplicaManagerFixture implements AutoCloseable {
     return PartitionLogTestReader.values(find(partition).view());
   }
 
-  /** Runs a task on the lane that owns {@link #checkpoints}, which the mover shares. */
+  /**
+   * Runs a task on the lane that owns {@link #checkpoints}. That lane also moves logs between log
+   * directories.
+   */
   void onCheckpointLane(Runnable task) {
     moverLane.execute(task);
   }
 
-  /** Waits for the mover's lane to run its queued tasks the given number of times. */
+  /**
+   * Waits, the given number of times, until the lane that moves logs between directories has run
+   * its queued tasks.
+   */
   public void awaitMover(int rounds) {
     for (int i = 0; i < rounds; i++) {
       CompletableFuture<Void> round = new CompletableFuture<>();

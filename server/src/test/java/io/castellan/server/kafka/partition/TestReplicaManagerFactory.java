@@ -7,7 +7,10 @@ import io.castellan.server.lane.LaneGroup;
 
 /** Opens a replica manager for a broker that has no cluster. */
 public final class TestReplicaManagerFactory {
-  /** The context of a broker that does not replicate. */
+  /**
+   * The replication context of a standalone broker, which has no followers and fetches from no
+   * leader.
+   */
   static final PartitionReplicationContext STANDALONE =
       new PartitionReplicationContext(
           30_000,

@@ -14,7 +14,7 @@ class ThrottlerTest {
   private final ManualClock clock = new ManualClock();
 
   @Test
-  void sleepsToCompensateForExcessRate() {
+  void sleepsWhenIoExceedsRateLimit() {
     Throttler throttler = new Throttler(() -> 10_000, clock::nanoTime);
     clock.advanceMs(400);
     long start = System.nanoTime();
@@ -61,7 +61,7 @@ class ThrottlerTest {
   }
 
   @Test
-  void throttleTimeGivesNoCreditForIdleTime() {
+  void idleTimeDoesNotAllowLaterBurstAboveRateLimit() {
     Throttler throttler = new Throttler(() -> 1_000, clock::nanoTime);
     clock.advanceMs(60_000);
     throttler.record(500);

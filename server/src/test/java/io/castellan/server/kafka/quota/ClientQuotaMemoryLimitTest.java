@@ -26,7 +26,7 @@ class ClientQuotaMemoryLimitTest {
   }
 
   @Test
-  void clientIdsBeyondMemoryLimitShareOneQuotaUntilOthersAreIdle() {
+  void clientIdsBeyondMemoryLimitShareOneQuotaUntilIdleClientsAreEvicted() {
     quotas.update(
         QuotaConfigPaths.parseQuotas(Map.of("clients/<default>", Map.of(BYTES.key(), "1000"))));
     int throttleMs = 0;

@@ -94,7 +94,7 @@ class KafkaAclSnapshotTest {
   }
 
   @Test
-  void authorizesByResourceType() {
+  void allowsOperationOnResourceTypeUnlessDenyCoversEveryAllowedPattern() {
     KafkaAclSnapshot snapshot =
         with(KafkaAclSnapshot.EMPTY, topics("a."), acl(BOB, "*", KafkaAclOperation.WRITE, true));
 
@@ -110,7 +110,7 @@ class KafkaAclSnapshotTest {
   }
 
   @Test
-  void dropsPatternWithoutEntries() {
+  void dropsResourcePatternThatHasNoAclEntries() {
     KafkaAclSnapshot snapshot =
         with(KafkaAclSnapshot.EMPTY, topic("a"), acl(BOB, "*", KafkaAclOperation.READ, true));
 

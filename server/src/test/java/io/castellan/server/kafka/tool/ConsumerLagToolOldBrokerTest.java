@@ -81,10 +81,10 @@ class ConsumerLagToolOldBrokerTest {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         DataOutputStream out = new DataOutputStream(socket.getOutputStream());
         while (handleRequest(in, out)) {
-          // Serve the next request.
+          // Keep handling requests until the connection should be closed.
         }
       } catch (IOException disconnected) {
-        // Accept the next connection.
+        // The client has disconnected, so go on to accept the next connection.
       }
     }
   }
@@ -109,7 +109,9 @@ class ConsumerLagToolOldBrokerTest {
     return true;
   }
 
-  @SuppressWarnings("unchecked") // An object's class matches its static type.
+  // The cast is safe, because Java records are final and the response's runtime class is therefore
+  // exactly R.
+  @SuppressWarnings("unchecked")
   private static <R extends Record> void write(R response, int version, ByteBuf out) {
     Codecs.interpreted().of((Class<R>) response.getClass(), version).write(response, out);
   }

@@ -153,8 +153,8 @@ public final class CompactionTask {
   }
 
   /**
-   * Swaps a compacted group in, on the log's lane. Returns the producers' last records, or null if
-   * the log has changed or is being moved.
+   * Replaces a group of segments with its compacted segment, on the log's lane. Returns the last
+   * record of each producer, or null if the log has changed or is being moved to another directory.
    */
   private @Nullable Map<Long, ProducerLastRecord> replace(
       PartitionLog partitionLog, CompactedSegmentGroup cleaned) {
@@ -238,8 +238,8 @@ public final class CompactionTask {
       finish(Outcome.ABORTED);
     } catch (RuntimeException e) {
       if (partition.log() != source) {
-        // The old log's files were removed by the move, so the failure says nothing about the new
-        // log.
+        // The log moved to another directory and its old files were deleted, so this failure does
+        // not indicate a problem with the new log.
         log.debug(
             "Aborted compaction because the log moved to another directory partition={}",
             partition.topicPartition(),
@@ -252,8 +252,8 @@ public final class CompactionTask {
           && e.getCause() instanceof IOException
           && directory != null
           && !partition.log().isClosed()) {
-        // An I/O error in a log that is still open is a disk problem. A closed log was deleted, and
-        // perhaps recreated, during the compaction.
+        // An I/O error counts as a disk failure only if the log is still open. If the log is
+        // closed, it was deleted, and perhaps recreated, during the compaction.
         if (storageError.isFull()) {
           log.warn(
               "Compaction postponed for lack of disk space or file descriptors partition={}"
@@ -265,7 +265,8 @@ public final class CompactionTask {
         }
         finish(Outcome.ABORTED);
       } else {
-        // The log is unchanged, because the partial output was never swapped in.
+        // The log is unchanged, because the partially written compacted segment never replaced the
+        // original segments.
         log.debug("Compaction failed partition={}", partition.topicPartition(), e);
         finish(new Outcome(null, e));
       }

@@ -72,7 +72,9 @@ public final class FutureLogCopier {
     LogView source = move.partition().view();
     if (source.truncationCount() != move.sourceTruncationCount()) {
       truncateToSource(move);
-      return 0; // the next call copies from a fresh view of the source log
+      // The source log was truncated. Copy nothing now; the next call reads from a fresh snapshot
+      // of the source log.
+      return 0;
     }
     long offset = future.logEndOffset();
     if (offset < source.logStartOffset()) {

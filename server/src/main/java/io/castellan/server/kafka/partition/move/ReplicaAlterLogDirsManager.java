@@ -180,7 +180,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     Path existingDirectory = move.existingDirectory();
     if (existingDirectory != null
         && move.partition().logDirectory().equals(move.targetDirectory())) {
-      // The log is already in the target directory, so this future log is obsolete.
+      // The partition's log is already in the target directory, so the future log left by an
+      // earlier run is obsolete.
       move.cancel();
     }
     move.setFutureLog(
@@ -262,8 +263,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
 
   /** Deletes the future log of a cancelled move. The source log has all its records. */
   private void discard(LogDirMove move) {
-    // Resume compaction here too, because the move may have been cancelled before the partition
-    // registered it.
+    // Resume compaction of the source log again, because the cancellation may have run before the
+    // partition suspended compaction for this move.
     resumeCompaction(move);
     PartitionLog future = move.future();
     if (future != null) {

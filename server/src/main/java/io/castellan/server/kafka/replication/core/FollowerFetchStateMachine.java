@@ -74,7 +74,10 @@ public final class FollowerFetchStateMachine {
     }
   }
 
-  /** Returns the next step, which stays the same until it is completed or gets a response. */
+  /**
+   * Returns the follower's next step. Repeated calls return the same step until it has been
+   * performed or the leader has responded to it.
+   */
   public Step next() {
     Step first = pendingSteps.peek();
     if (first != null) {
@@ -145,8 +148,8 @@ public final class FollowerFetchStateMachine {
     } else if (localEpochEnd.epoch() == leaderEpochEnd.epoch()) {
       truncateTo(Math.min(localEpochEnd.endOffset(), leaderEpochEnd.endOffset()));
     } else {
-      // The follower does not have the leader's epoch. Truncate to the end of its own previous
-      // epoch, which may still diverge.
+      // The follower's log does not contain the epoch that the leader returned. Truncate to the end
+      // of the follower's closest earlier epoch; the logs may still diverge within that epoch.
       truncateTo(localEpochEnd.endOffset());
       if (continueLookup) {
         pendingSteps.add(new FetchEpochEndOffset(localEpochEnd.epoch()));

@@ -5,8 +5,8 @@ final class FollowerReplicaState {
   private static final long UNKNOWN = -1;
 
   /**
-   * The time of an event that has not happened. It is earlier than any clock value, whatever the
-   * clock's origin.
+   * The timestamp used for an event that has not happened yet. It is earlier than any value that
+   * the clock can return.
    */
   private static final long NEVER = Long.MIN_VALUE / 2;
 
@@ -99,7 +99,8 @@ final class FollowerReplicaState {
   }
 
   /**
-   * Records that the follower was caught up at its last fetch, which skipped this parked partition.
+   * Records that the follower was caught up at the time of its last fetch, which skipped this
+   * partition because the partition had not changed.
    */
   void onCaughtUpWhileParked(long fetchTimeMs) {
     lastCaughtUpMs = Math.max(lastCaughtUpMs, fetchTimeMs);

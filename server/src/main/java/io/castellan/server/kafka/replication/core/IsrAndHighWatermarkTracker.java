@@ -21,7 +21,8 @@ public final class IsrAndHighWatermarkTracker {
   private @Nullable IsrChange pendingChange;
 
   /**
-   * The time until which an earlier request for the pending change may still reach the controller.
+   * The time until which an unanswered AlterPartition request for the pending ISR change may still
+   * reach the controller.
    */
   private long uncertainUntilMs;
 
@@ -101,7 +102,7 @@ public final class IsrAndHighWatermarkTracker {
   }
 
   /**
-   * Records that a parked follower was caught up, although its fetches skipped this partition.
+   * Records that a follower was still caught up while its fetches skipped this idle partition.
    *
    * @param fetchTimeMs the time of its last fetch before the leader's log grew
    */
@@ -219,11 +220,12 @@ public final class IsrAndHighWatermarkTracker {
   }
 
   /**
-   * Records that a request for the pending change got no response.
+   * Records that a request for the pending ISR change got no response.
    *
-   * <p>That request may still arrive and be committed, so rejections are ignored for {@code
-   * replica.lag.time.max.ms}. The limit is needed because a dead replica is rejected every time,
-   * and it holds back the high watermark until a rejection is accepted.
+   * <p>That request may still arrive and be committed, so rejections of its retries are ignored for
+   * {@code replica.lag.time.max.ms}. They cannot be ignored forever: a change that adds a dead
+   * replica is rejected every time, and that replica holds back the high watermark until a
+   * rejection is accepted.
    */
   public void onOutcomeUnknown(long nowMs) {
     uncertainUntilMs = nowMs + maxLagMs;
@@ -255,10 +257,11 @@ public final class IsrAndHighWatermarkTracker {
   }
 
   /**
-   * Handles the rejection of a change because a replica is not eligible.
+   * Handles the rejection of an ISR change because a replica is not eligible.
    *
-   * @return false if an earlier request may still be committed, so the change must be {@linkplain
-   *     #pendingChange retried} until it is committed or the controller sends new state
+   * @return false if an earlier request for the change may still be committed, so the change must
+   *     be {@linkplain #pendingChange retried} until it is committed or the controller sends new
+   *     state
    */
   public boolean onRejected(IsrChange rejected, long nowMs) {
     if (nowMs < uncertainUntilMs || !rejected.equals(pendingChange)) {

@@ -103,8 +103,8 @@ final class FollowerFetchSession {
         if (latest != null && !latest.equals(previous)) {
           toSend.add(latest);
         }
-        // Without topic ids, forgetting a deleted topic would also remove its recreated successor
-        // (KIP-516).
+        // In a session that uses topic names, do not list a recreated topic as forgotten: that
+        // would remove the new topic along with the deleted one (KIP-516).
         if (previous != null
             && (latest == null || (usesTopicIds && !latest.topicId().equals(previous.topicId())))) {
           toForget.add(previous);

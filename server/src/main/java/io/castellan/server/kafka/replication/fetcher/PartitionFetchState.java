@@ -55,7 +55,8 @@ final class PartitionFetchState {
   }
 
   /**
-   * Returns true if the Fetch with this sequence number carried the partition's current request.
+   * Returns true if the Fetch with this sequence number was sent with the partition's current fetch
+   * parameters.
    */
   boolean isIncludedIn(int fetchNumber) {
     return pendingFetch() != null && firstFetchNumber <= fetchNumber;
@@ -69,8 +70,8 @@ final class PartitionFetchState {
   }
 
   /**
-   * Handles OFFSET_OUT_OF_RANGE: the leader's log end and start offsets must be listed before
-   * fetching resumes.
+   * Handles OFFSET_OUT_OF_RANGE: the leader's log end and start offsets must be requested with
+   * ListOffsets before fetching resumes.
    */
   void onOutOfRange() {
     outOfRange = true;
@@ -81,7 +82,8 @@ final class PartitionFetchState {
   }
 
   /**
-   * Returns the leader's log end offset, listed after OFFSET_OUT_OF_RANGE, or -1 until it is known.
+   * Returns the leader's log end offset from the ListOffsets request that follows
+   * OFFSET_OUT_OF_RANGE, or -1 until it is known.
    */
   long leaderEndOffset() {
     return leaderEndOffset;

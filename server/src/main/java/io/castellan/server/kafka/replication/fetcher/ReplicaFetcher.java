@@ -104,9 +104,9 @@ final class ReplicaFetcher {
   }
 
   /**
-   * Adds a partition, replacing any earlier state for it. Thread-safe. A stale handle is ignored,
-   * because a handle that another fetcher transfers may arrive after the handle for a newer leader
-   * epoch.
+   * Adds a partition, replacing any earlier state for it. Thread-safe. The call is ignored if its
+   * leader epoch is outdated, because a partition transferred from another fetcher may arrive after
+   * it was already added with a newer epoch.
    */
   void add(ReplicaFetcherPartitionHandle partition) {
     loop.execute(
@@ -252,8 +252,8 @@ final class ReplicaFetcher {
   }
 
   /**
-   * Returns the partition that a Fetch response entry belongs to, or null if its request has
-   * changed since that Fetch was sent.
+   * Returns the partition that a Fetch response entry belongs to, or null if the partition's fetch
+   * parameters have changed since that Fetch was sent.
    *
    * @param topic the topic name, or null to look it up by topic id
    */
@@ -290,7 +290,8 @@ final class ReplicaFetcher {
       return;
     }
     if (hasStalePartitions) {
-      // Clear the flag before the scan, so that a concurrent change triggers another scan.
+      // Clear the flag before scanning for stale partitions, so that a concurrent leader change
+      // triggers another scan.
       hasStalePartitions = false;
       partitions.values().removeIf(this::removeIfStale);
     }
@@ -466,7 +467,8 @@ final class ReplicaFetcher {
           public void onResponse(R response) {
             requestInFlight = false;
             lastFailure = "";
-            // delays the next request until the whole response is dispatched
+            // Count the response itself as in progress, so that the next request is not sent until
+            // every partition has received its part.
             partitionsInProgress++;
             if (!closed) {
               consumer.accept(response);
@@ -497,7 +499,8 @@ final class ReplicaFetcher {
           reason);
     }
     session.onFailure();
-    disconnect(); // the leader's address may have changed
+    // Reconnect on the next attempt, because the leader's address may have changed.
+    disconnect();
     backOff();
   }
 

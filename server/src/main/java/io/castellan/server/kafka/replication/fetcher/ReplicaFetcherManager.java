@@ -29,8 +29,8 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   private record Key(int leader, int index) {}
 
   /**
-   * Bounds the wait for each fetcher, so that a stuck event loop cannot prevent the logs from being
-   * closed.
+   * The maximum time to wait for each fetcher at shutdown, so that a stuck event loop cannot
+   * prevent the logs from being closed.
    */
   private static final int CLOSE_WAIT_MS = 1_000;
 
@@ -76,7 +76,8 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   }
 
   /**
-   * Notifies every fetcher of this leader, because the partition may be moving between two of them.
+   * Notifies all fetchers of the partition's former leader, because the partition may be in the
+   * middle of a transfer between two of them.
    */
   @Override
   public void onPartitionRemoved(TopicPartition partition, int leader) {
@@ -110,8 +111,8 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   }
 
   /**
-   * Keeps fetching the current partitions, but follows a new leader or leader epoch only if this
-   * broker is in the partition's ISR.
+   * Prepares for broker shutdown. The current partitions are still fetched, but a new leader or
+   * leader epoch is followed only if this broker is in the partition's ISR.
    */
   public void beginShutdown() {
     shuttingDown = true;

@@ -172,7 +172,8 @@ public final class ListenerSecurityFactory {
       String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
     JaasSection section = findSection(listener, mechanism, sasl);
     if (mechanism.equals(GSSAPI)) {
-      // Only GSSAPI runs its login modules, so only they need checking.
+      // JAAS login modules are executed only for GSSAPI, so the other mechanisms need no check for
+      // disallowed modules.
       checkLoginModules(section, System.getProperties());
     }
     return section;

@@ -108,8 +108,8 @@ public final class ListenerSecurityManager {
           } else if (reencrypted.equals(stored.config())) {
             result.complete(reencrypted);
           } else {
-            // If a concurrent write wins, that writer has already encrypted its values with the new
-            // secret.
+            // A version conflict needs no retry, because the concurrent writer has already
+            // encrypted the passwords with the new secret.
             entityAdmin.replace(
                 entity,
                 stored,
@@ -133,8 +133,8 @@ public final class ListenerSecurityManager {
     try {
       updated = DynamicListenerConfig.of(staticConfig, dynamicConfig);
     } catch (ConfigException e) {
-      // Retry without the dynamic listener addresses. If that throws too, the addresses were not
-      // the cause and startup fails.
+      // Retry without the listener addresses from the dynamic config. If that fails too, the
+      // addresses were not the cause and startup fails.
       updated =
           DynamicListenerConfig.of(
               staticConfig, DynamicListenerConfig.withoutAddresses(dynamicConfig));

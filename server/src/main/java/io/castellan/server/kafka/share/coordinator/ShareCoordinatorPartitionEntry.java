@@ -139,7 +139,10 @@ final class ShareCoordinatorPartitionEntry {
     waiting.clear();
   }
 
-  /** Maps an append error to the coordinator error for the caller. */
+  /**
+   * Converts the error from appending to the share state log into the error that the share
+   * coordinator returns.
+   */
   private static ErrorCode toCoordinatorError(ErrorCode appendError) {
     return switch (appendError) {
       case UNKNOWN_TOPIC_OR_PARTITION,

@@ -35,7 +35,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     this.updatesPerSnapshot = updatesPerSnapshot;
   }
 
-  // ---- requests ----
+  // ---- request handling ----
 
   private ShareCoordinatorPartitionEntry entry(SharePartitionKey key) {
     return entries.computeIfAbsent(key, ShareCoordinatorPartitionEntry::new);
@@ -269,7 +269,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     }
   }
 
-  // ---- loading ----
+  // ---- loading state from the log ----
 
   @Override
   public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
@@ -286,15 +286,17 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       ShareStateRecord.Update update =
           ShareGroupStateRecordSerde.read(ShareStateRecord.Update.class, value);
       if (entry != null && entry.state != null) {
-        // an update whose snapshot has been deleted is obsolete
+        // Apply the update only if a snapshot preceded it. An update whose snapshot was pruned from
+        // the log is obsolete.
         entry.state.apply(update);
       }
     }
   }
 
   /**
-   * Returns true: loading waits for the ISR. Otherwise a partition leader could act on state that
-   * the next coordinator does not have, and redeliver completed records.
+   * Returns true, so that loading finishes only once the whole ISR has the loaded records.
+   * Otherwise a partition leader could act on state that the next coordinator does not have, and
+   * redeliver completed records.
    */
   @Override
   public boolean waitsForReplicas() {
@@ -311,8 +313,9 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {}
 
   /**
-   * Does nothing. No coordinator writes transactionally to this topic, but a client with write
-   * access can; its records have been replayed like any others.
+   * Does nothing when a transaction commits. No coordinator writes transactionally to the share
+   * state topic. A client with write access can, but its records have already been replayed like
+   * any others.
    */
   @Override
   public void onTransactionCommitted(long nowMs) {}

@@ -71,7 +71,9 @@ final class ShareGroupStateRecordSerde {
     return CODECS.of(type, in.readShort()).read(in);
   }
 
-  @SuppressWarnings("unchecked") // the runtime class of a record message is exactly T
+  // The cast is safe, because Java records are final and the message's runtime class is therefore
+  // exactly T.
+  @SuppressWarnings("unchecked")
   private static <T extends Record> byte[] serialize(short prefix, T message) {
     ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);
     out.writeShort(prefix);

@@ -7,8 +7,9 @@ import java.util.Set;
 
 /**
  * Tracks records that are being written to the dead-letter topic (KIP-1191). Their ARCHIVING state
- * is persisted first, so the next leader repeats the write if this one fails. Dead letters may thus
- * be duplicated, but are not lost in a failover. Owned by its share partition.
+ * is persisted first, so the next partition leader repeats the write if this leader fails. Records
+ * may thus appear twice in the dead-letter topic, but are not lost in a failover. Owned by its
+ * share partition.
  */
 final class PendingDeadLetterTracker {
   private final SharePartitionInFlightRecords window;
@@ -22,7 +23,10 @@ final class PendingDeadLetterTracker {
     this.window = window;
   }
 
-  /** Records whether an acknowledgement rejected the offsets. Its state write may still fail. */
+  /**
+   * Records whether a member's acknowledgement rejected these offsets. Called before the
+   * acknowledgement is persisted, which may still fail.
+   */
   void onAcknowledged(long first, long last, boolean isRejected) {
     for (long offset = first; offset <= last; offset++) {
       if (isRejected) {

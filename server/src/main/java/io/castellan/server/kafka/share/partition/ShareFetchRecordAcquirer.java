@@ -77,8 +77,8 @@ final class ShareFetchRecordAcquirer {
     long size = request.strictRecordLimit() ? Math.min(range.size(), remaining) : range.size();
     if (range.first() >= window.end()) {
       long freeSlots = config.maxLocks() - window.size();
-      // A batch is acquired whole even if it exceeds the record lock limit, but the window may grow
-      // to at most twice that limit.
+      // A batch is acquired whole even if that exceeds share.partition.max.record.locks, but the
+      // number of in-flight records may grow to at most twice that limit.
       size =
           Math.min(
               size,

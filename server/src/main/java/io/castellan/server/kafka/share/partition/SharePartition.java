@@ -63,8 +63,8 @@ public final class SharePartition {
   }
 
   /**
-   * Returns whether a member could acquire records: some are available, or the window is below the
-   * lock limit.
+   * Returns whether a member could acquire records: either an in-flight record is available for
+   * delivery, or there are fewer in-flight records than {@code share.partition.max.record.locks}.
    */
   public boolean canAcquire() {
     return window.firstAvailable() < window.end() || window.size() < config.get().maxLocks();
@@ -76,7 +76,7 @@ public final class SharePartition {
     return window.availableCount() + (isFull ? 0 : Math.max(0, logEndOffset - window.end()));
   }
 
-  /** Advances the window if the log start offset has moved past it. */
+  /** Advances the share-partition start offset if the log start offset has moved past it. */
   public void onLogStartOffset(long logStartOffset) {
     window.onLogStartOffset(logStartOffset);
   }
@@ -146,8 +146,8 @@ public final class SharePartition {
   }
 
   /**
-   * Returns whether the member holds the acknowledged records. Offsets before the window are
-   * complete, and acknowledging them again is harmless.
+   * Returns whether the member has acquired all records that it is acknowledging. Offsets below the
+   * share-partition start offset are already complete, and acknowledging them again is harmless.
    */
   private boolean isAcquiredBy(String memberId, AcknowledgementBatch batch) {
     if (batch.lastOffset() >= window.end()) {
@@ -179,7 +179,8 @@ public final class SharePartition {
           switch (type) {
             case AcknowledgementBatch.ACCEPT -> RecordState.ACKNOWLEDGED;
             case AcknowledgementBatch.RELEASE -> stateAfterRelease(range.value(), currentConfig);
-            // a gap has no record to send to the dead-letter topic
+            // A GAP acknowledgement means that the offset has no record, so there is nothing to
+            // send to the dead-letter topic.
             case AcknowledgementBatch.GAP -> RecordState.ARCHIVED;
             default -> archiveState(currentConfig);
           };
@@ -260,8 +261,8 @@ public final class SharePartition {
               || error == ErrorCode.FENCED_STATE_EPOCH
               || error == ErrorCode.INVALID_REQUEST
               || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      // Recompute the lock expiry, because a failed write returns the records to the member that
-      // held them.
+      // Recompute the earliest acquisition lock expiry, because a failed state write returns the
+      // records to the member that held them.
       nextLockExpiryMs = window.earliestLockExpiryMs();
       stateWriteQueue.send(nowMs);
     }

@@ -73,7 +73,7 @@ public record SharePartitionConfig(
             return new ByDuration(age);
           }
         } catch (java.time.format.DateTimeParseException e) {
-          // fall through to the IllegalArgumentException below
+          // The duration is malformed, which the IllegalArgumentException below reports.
         }
       }
       throw new IllegalArgumentException(

@@ -16,11 +16,11 @@ final class SharePartitionInFlightRecords {
   private long end;
 
   /**
-   * Restores a window from persisted state.
+   * Restores the in-flight records from persisted state.
    *
    * @param start the share-partition start offset
-   * @param storedBatches the persisted states from that offset on; offsets in the gaps were never
-   *     delivered
+   * @param storedBatches the persisted states from that offset on; offsets between these batches
+   *     were never delivered
    */
   SharePartitionInFlightRecords(long start, List<SharePartitionStateBatch> storedBatches) {
     this.start = start;
@@ -47,12 +47,18 @@ final class SharePartitionInFlightRecords {
     return end;
   }
 
-  /** Returns the number of offsets in the window. */
+  /**
+   * Returns the number of in-flight offsets, from the share-partition start offset to its end
+   * offset.
+   */
   long size() {
     return end - start;
   }
 
-  /** Returns the first available offset, or the end of the window if there is none. */
+  /**
+   * Returns the first in-flight offset that is available for delivery, or the share-partition end
+   * offset if there is none.
+   */
   long firstAvailable() {
     for (OffsetRangeMap.Range<InFlightState> range : states.all()) {
       if (range.value().isAvailable()) {
@@ -62,7 +68,7 @@ final class SharePartitionInFlightRecords {
     return end;
   }
 
-  /** Returns the number of available records in the window. */
+  /** Returns the number of in-flight records that are available for delivery. */
   long availableCount() {
     long count = 0;
     for (OffsetRangeMap.Range<InFlightState> range : states.all()) {
@@ -73,7 +79,9 @@ final class SharePartitionInFlightRecords {
     return count;
   }
 
-  /** Extends the window to include an offset. */
+  /**
+   * Advances the share-partition end offset so that the in-flight range includes the given offset.
+   */
   private void extendTo(long lastOffset) {
     if (lastOffset >= end) {
       states.set(end, lastOffset, InFlightState.UNDELIVERED);
@@ -82,7 +90,8 @@ final class SharePartitionInFlightRecords {
   }
 
   /**
-   * Returns the states of an offset range. Offsets beyond the window are reported as undelivered.
+   * Returns the delivery states of an offset range. Offsets beyond the share-partition end offset
+   * are reported as undelivered.
    */
   List<OffsetRangeMap.Range<InFlightState>> between(long first, long last) {
     List<OffsetRangeMap.Range<InFlightState>> found = new ArrayList<>(states.between(first, last));
@@ -93,7 +102,10 @@ final class SharePartitionInFlightRecords {
     return found;
   }
 
-  /** Returns all states in the window, valid until the next change. */
+  /**
+   * Returns the delivery states of all in-flight records. The result is valid until the next
+   * change.
+   */
   Collection<OffsetRangeMap.Range<InFlightState>> all() {
     return states.all();
   }
@@ -104,7 +116,8 @@ final class SharePartitionInFlightRecords {
   }
 
   /**
-   * Updates the states of an offset range. Offsets before the window are complete and are ignored.
+   * Updates the delivery states of an offset range. Offsets below the share-partition start offset
+   * are complete and are ignored.
    */
   void update(long first, long last, StateUpdate change) {
     if (last < start) {
@@ -134,8 +147,8 @@ final class SharePartitionInFlightRecords {
   }
 
   /**
-   * Moves the window up to the log start offset, dropping earlier records even if they are
-   * acquired.
+   * Advances the share-partition start offset to the log start offset, dropping earlier records
+   * even if they are acquired.
    */
   void onLogStartOffset(long logStartOffset) {
     if (logStartOffset > start) {
@@ -147,8 +160,8 @@ final class SharePartitionInFlightRecords {
   }
 
   /**
-   * Returns the number of records in the window that are complete, or will be once pending writes
-   * commit.
+   * Returns the number of in-flight records whose delivery is complete, or will be once the pending
+   * state writes commit.
    */
   int completeCount() {
     long count = 0;
@@ -174,7 +187,7 @@ final class SharePartitionInFlightRecords {
     return first;
   }
 
-  /** Returns the state of an offset; null if it is outside the window. */
+  /** Returns the delivery state of an offset, or null if it is outside the in-flight range. */
   @Nullable InFlightState at(long offset) {
     List<OffsetRangeMap.Range<InFlightState>> found = states.between(offset, offset);
     return found.isEmpty() ? null : found.get(0).value();

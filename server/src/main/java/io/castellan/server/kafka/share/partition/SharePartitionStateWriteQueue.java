@@ -33,8 +33,8 @@ final class SharePartitionStateWriteQueue {
   /** The changes that are sent in one write. */
   private static final class PendingWrite {
     /**
-     * Changes from acknowledgements. They are rolled back if the write fails, so the members keep
-     * the records.
+     * The state changes caused by acknowledgements. They are rolled back if the write fails, so the
+     * members keep the records that they acquired.
      */
     final List<SharePartitionStateBatch> acknowledged = new ArrayList<>();
 

@@ -21,7 +21,8 @@ public final class DeadLetterTopicManager {
     void create(String name);
 
     /**
-     * Loads a topic's config. On creation, the config is sent only to brokers that host a replica.
+     * Loads a topic's config. This is needed because the config of a new topic is sent only to the
+     * brokers that host one of its replicas.
      *
      * @param callback runs once the config is loaded
      */
@@ -32,7 +33,10 @@ public final class DeadLetterTopicManager {
   private final Supplier<ClusterImage> cluster;
   private final TopicOperations operations;
 
-  /** The topics being created. Their metadata arrives before their config. */
+  /**
+   * The dead-letter topics that are being created. They are tracked because a new topic's metadata
+   * reaches this broker before its config does.
+   */
   private final Set<String> topicsBeingCreated = ConcurrentHashMap.newKeySet();
 
   /**
@@ -81,7 +85,10 @@ public final class DeadLetterTopicManager {
     operations.loadConfig(name, callback);
   }
 
-  /** Requests the creation of a topic, which counts as being created until {@link #markUsable}. */
+  /**
+   * Requests the creation of a dead-letter topic. The topic is tracked as being created until
+   * {@link #markUsable} is called.
+   */
   void create(String name) {
     topicsBeingCreated.add(name);
     operations.create(name);

@@ -20,8 +20,8 @@ import java.util.List;
 /** Reads a partition's log for share fetches. Stateless. */
 final class ShareFetchReader {
   /**
-   * Limits the reads per fetch, so that a long run of undeliverable batches does not block the
-   * lane.
+   * The maximum number of log reads per share fetch, so that a long run of control batches or
+   * aborted batches does not block the lane.
    */
   private static final int MAX_READS = 20;
 
@@ -83,7 +83,8 @@ final class ShareFetchReader {
       LogReadResult read = view.read(offset, maxBytes, isolation(config), true);
       LogSegmentSlice slice = read.slice();
       if (slice == null) {
-        // An offset beyond the log end means that the log lost records; wait until it grows back.
+        // If the fetch offset is beyond the log end, the log has lost records. Return an empty
+        // result until the log grows back to that offset.
         return SharePartitionFetchResult.empty(
             read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? ErrorCode.NONE : read.error());
       }

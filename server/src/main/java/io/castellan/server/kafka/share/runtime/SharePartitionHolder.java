@@ -35,7 +35,8 @@ final class SharePartitionHolder {
   private static final long IDLE_TIMEOUT_MS = 300_000;
 
   /**
-   * The delay after waking a member before checking for unclaimed records. Doubles on each check.
+   * The initial delay between waking a delayed share fetch and checking whether available records
+   * are still unacquired. The delay doubles on each check.
    */
   private static final long RECHECK_DELAY_MS = 10;
 
@@ -124,11 +125,11 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Returns whether no other broker can have led the partition since the state was read. In
-   * ZooKeeper mode the leader epoch also rises when a follower stops, and acquisitions must survive
-   * that. An increase by one leaves no epoch for another leader; after a larger gap the state is
-   * read again. Writes keep using the epoch of the read, which is lower than that of any later
-   * leader.
+   * Returns whether this broker has led the partition continuously since the share state was read.
+   * In ZooKeeper mode the leader epoch also rises when a follower stops, and members must keep
+   * their acquired records in that case. If the epoch rose by exactly one, no other broker can have
+   * led in between; after a larger increase, the state is read again. State writes keep using the
+   * epoch in which the state was read, which is lower than that of any later leader.
    */
   private boolean stillLeads(
       HostedPartitionHandle handle, PartitionRole role, SharePartition current) {
@@ -221,7 +222,9 @@ final class SharePartitionHolder {
 
   private void onWritten(SharePartition origin, ErrorCode error) {
     if (!origin.equals(sharePartition)) {
-      return; // the share partition was unloaded in the meantime
+      // The share partition was unloaded while the state write was in flight, so the result is
+      // ignored.
+      return;
     }
     boolean completed = origin.onWritten(error, now());
     if (origin.isFenced()) {
@@ -262,7 +265,8 @@ final class SharePartitionHolder {
 
   /**
    * Unloads the share partition once its pending writes complete, because the group has no more
-   * sessions here. The group may be deleted, or its offsets reset, before it fetches again.
+   * share sessions on this broker. The loaded state could become stale: the group may be deleted,
+   * or its offsets reset, before it fetches again.
    */
   void evict() {
     evictionRequested = true;
@@ -338,9 +342,9 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Removes this holder on the lane later, unless the running task has started to reload the share
-   * partition by then. Such a reload follows a leader epoch change, and there must never be two
-   * holders for one share partition.
+   * Queues a task on the lane that removes this holder, unless the share partition is being loaded
+   * again by then, as happens after a leader epoch change. Removing it during a reload could leave
+   * two holders for one share partition.
    */
   private void removeIfUnused() {
     lane.execute(

@@ -23,7 +23,7 @@ final class DeferredTxnCoordinatorRequests {
    */
   private static final int MAX_PER_ID = 3;
 
-  /** A request that can be processed again. */
+  /** A request that was deferred and can be retried once the previous transaction has completed. */
   interface RetriableRequest {
     /**
      * Processes the request.

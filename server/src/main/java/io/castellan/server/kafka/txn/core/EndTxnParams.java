@@ -15,7 +15,10 @@ public record EndTxnParams(
     boolean bumpsEpoch,
     long spareProducerId) {
 
-  /** Creates a request without a spare producer id, which is rarely needed. */
+  /**
+   * Creates a request without a spare producer id. A spare id is needed only in the rare case that
+   * the producer epoch is exhausted.
+   */
   public EndTxnParams(
       TransactionalProducerIdentity producer, boolean committed, boolean bumpsEpoch) {
     this(producer, committed, bumpsEpoch, RecordBatch.NO_PRODUCER_ID);

@@ -24,7 +24,10 @@ final class EndTxnProcessor {
   private final TxnMarkerWriter markerWriter;
   private int coordinatorEpoch;
 
-  /** A time no later than the earliest pending retry. */
+  /**
+   * The time at which to next check for due retries. It is never later than the earliest pending
+   * retry.
+   */
   private long wakeAtMs = Long.MAX_VALUE;
 
   EndTxnProcessor(TxnMarkerWriter markerWriter) {
@@ -51,8 +54,8 @@ final class EndTxnProcessor {
               callback, ProducerIdAndEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
       case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT -> {
         if (request.bumpsEpoch() && !request.committed()) {
-          // KIP-890: no partition was added, but a produce request may be in flight. The epoch bump
-          // fences it.
+          // KIP-890: the producer aborts although no partition was added to the transaction. A
+          // Produce request may still be in flight, so bump the epoch to fence it.
           prepare(entry, current, request, callback, nowMs, out);
         } else if (current.state().isComplete()
             && !request.bumpsEpoch()

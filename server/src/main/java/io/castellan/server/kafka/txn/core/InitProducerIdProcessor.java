@@ -52,12 +52,13 @@ final class InitProducerIdProcessor {
       out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
     } else if (current.state() == KafkaTransactionState.ONGOING) {
       if (request.hasProducerId() && request.epoch() != current.epoch()) {
-        // Fence the stale producer without aborting. Apache Kafka aborts the other producer's
-        // transaction before returning this error.
+        // Reject the request with the stale epoch, but leave the current producer's open
+        // transaction alone. Apache Kafka aborts that transaction before returning PRODUCER_FENCED.
         out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
         return;
       }
-      // The fencing epoch is given to no producer. The client gets the next one after the abort.
+      // Abort the open transaction with a bumped epoch that is given to no producer. After the
+      // abort, this client receives the following epoch.
       endTxnProcessor.fence(
           entry,
           (error, laterMs, next) -> {
@@ -118,8 +119,8 @@ final class InitProducerIdProcessor {
   }
 
   /**
-   * Returns whether the request has the current producer id, or is a retry with the previous,
-   * exhausted one.
+   * Returns whether the request has the current producer id, or is a retry that has the previous
+   * producer id, whose epoch was exhausted.
    */
   private static boolean isValidProducerId(
       InitProducerIdParams request,
@@ -139,7 +140,8 @@ final class InitProducerIdProcessor {
       CoordinatorEffects out) {
     boolean isCurrent = !request.hasProducerId() || request.epoch() == current.epoch();
     if (!isCurrent) {
-      // This may be a retry of a request whose response was lost.
+      // A request with the previous epoch is a retry whose response was lost, and gets the current
+      // epoch. Any other stale epoch is fenced.
       out.respond(
           callback,
           request.epoch() == entry.lastEpoch

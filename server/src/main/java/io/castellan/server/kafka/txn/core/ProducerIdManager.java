@@ -82,7 +82,8 @@ public final class ProducerIdManager {
       serveWaiting();
       return;
     }
-    // Fail the waiting requests now; the next request tries to reserve a block again.
+    // No block of producer ids could be reserved. Fail the waiting requests now; the next request
+    // tries to reserve a block again.
     while (!waiting.isEmpty()) {
       waiting.removeFirst().accept(null);
     }

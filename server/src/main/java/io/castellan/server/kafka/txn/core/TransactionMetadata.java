@@ -107,9 +107,10 @@ public record TransactionMetadata(
    * Prepares an abort by the coordinator. The markers carry a higher epoch, so that partitions
    * reject further writes from the producer.
    *
-   * <p>In transaction V2, the producer's own EndTxn would bump the epoch by one, and it may retry
-   * that at any time. Fencing therefore bumps by two, to an epoch that no producer is given. At the
-   * limit it uses the maximum epoch, which an EndTxn reaches only together with a new producer id.
+   * <p>In transaction V2, the producer's own EndTxn would bump the epoch by one, and the producer
+   * may retry that request at any time. Fencing therefore bumps the epoch by two, to a value that
+   * no producer is given. If that would overflow, it uses {@code Short.MAX_VALUE}, which an EndTxn
+   * reaches only when it also assigns a new producer id.
    */
   TransactionMetadata prepareFence(long nowMs) {
     int fencingEpoch = epoch + (epochBump.bumpsEpoch() ? 2 : 1);
@@ -169,8 +170,8 @@ public record TransactionMetadata(
   }
 
   /**
-   * Returns the producer id that clients must use. After a rotating EndTxn, that is already the
-   * next id.
+   * Returns the producer id that clients must use. After an EndTxn that exhausted the epoch, this
+   * is already the new producer id.
    */
   long clientProducerId() {
     return epochBump.hasNextProducerId() ? epochBump.nextProducerId() : producerId;
@@ -182,9 +183,10 @@ public record TransactionMetadata(
   }
 
   /**
-   * Returns whether the producer's own EndTxn caused the current state and epoch, so that its
-   * request is a retry after a lost response. False for a fenced producer (see {@link
-   * #prepareFence}), and if a successor with the next epoch ended a V1 transaction.
+   * Returns whether this producer's EndTxn request is a retry after a lost response, which is the
+   * case if its own earlier EndTxn caused the current state and epoch. Returns false if the
+   * producer was fenced (see {@link #prepareFence}), or if a newer producer with the next epoch
+   * ended a V1 transaction.
    */
   boolean isEndTxnRetry(TransactionalProducerIdentity producer) {
     if (!epochBump.bumpsEpoch() || !(state.isPrepared() || state.isComplete())) {

@@ -50,7 +50,8 @@ final class TransactionStateRecordSerde {
             useV1Records ? LAST_VERSION : FIRST_VERSION,
             new TransactionLogRecord.Value(
                 transaction.producerId(),
-                // Like Apache Kafka, store the current producer id if none was replaced.
+                // Like Apache Kafka, store the current producer id as the previous producer id if
+                // the id has never been rotated.
                 useV1Records && !epochBump.hasPreviousProducerId()
                     ? transaction.producerId()
                     : epochBump.previousProducerId(),
@@ -59,8 +60,8 @@ final class TransactionStateRecordSerde {
                 (short) -1,
                 transaction.timeoutMs(),
                 transaction.state().code(),
-                // Like Apache Kafka, store null before the first transaction and an empty list
-                // after one.
+                // Like Apache Kafka, store the partition list as null before the first transaction
+                // and as an empty list after a completed one.
                 transaction.state() == KafkaTransactionState.EMPTY ? null : byTopic(transaction),
                 transaction.updatedMs(),
                 transaction.startMs(),
@@ -138,7 +139,9 @@ final class TransactionStateRecordSerde {
     return serialize(KEY_VERSION, new TransactionLogRecord.Key(id));
   }
 
-  @SuppressWarnings("unchecked") // the runtime class of a record message is exactly T
+  // The cast is safe, because Java records are final and the message's runtime class is therefore
+  // exactly T.
+  @SuppressWarnings("unchecked")
   private static <T extends Record> byte[] serialize(short version, T message) {
     ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);
     out.writeShort(version);

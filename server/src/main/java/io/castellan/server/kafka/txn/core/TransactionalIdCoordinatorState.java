@@ -65,7 +65,10 @@ final class TransactionalIdCoordinatorState {
     this.useV1Records = useV1Records;
   }
 
-  /** The continuation of a state transition. */
+  /**
+   * The callback that runs when a state transition has been written to the transaction log or has
+   * failed.
+   */
   interface WriteCallback {
     /**
      * Handles the result of the write.
@@ -91,7 +94,10 @@ final class TransactionalIdCoordinatorState {
         });
   }
 
-  /** Maps an append error to the coordinator error for a producer. */
+  /**
+   * Converts the error from appending to the transaction log into the error that the coordinator
+   * returns to the producer.
+   */
   static ErrorCode toCoordinatorError(ErrorCode appendError) {
     return switch (appendError) {
       case UNKNOWN_TOPIC_OR_PARTITION,

@@ -43,7 +43,8 @@ final class AddPartitionsToTxnBatcher {
   private final Sender sender;
 
   /**
-   * The queued requests by key. An empty list means that a request is in flight and none is queued.
+   * The queued requests for each producer and request kind. An empty list means that a request is
+   * in flight and none is queued.
    */
   private final Map<BatchKey, List<PendingRequest>> waiting = new ConcurrentHashMap<>();
 

@@ -20,8 +20,8 @@ import java.util.function.Function;
  */
 public final class AddPartitionsToTxnChannel {
   /**
-   * The highest AddPartitionsToTxn version sent. It has an error code for a partition that is not
-   * in the transaction.
+   * The highest AddPartitionsToTxn version that this broker sends. This version has an error code
+   * for a partition that is not in the transaction.
    */
   private static final int MAX_VERSION = 5;
 

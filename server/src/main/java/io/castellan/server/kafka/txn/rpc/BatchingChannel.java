@@ -28,7 +28,10 @@ final class BatchingChannel<K, E, R extends Record> {
 
   private static final int MAX_ENTRIES_PER_REQUEST = 500;
 
-  /** The part of a channel that depends on the API. */
+  /**
+   * The API-specific part of a {@link BatchingChannel}, which builds requests and interprets
+   * responses.
+   */
   interface Protocol<K, E, R extends Record> {
     ApiKey api();
 
@@ -41,7 +44,10 @@ final class BatchingChannel<K, E, R extends Record> {
 
     Record buildRequest(Collection<E> entries);
 
-    /** Removes the entries that have a result in the response from the map, and completes them. */
+    /**
+     * Completes the entries that have a result in the response, and removes them from the map of
+     * pending entries.
+     */
     void handleResponse(R response, Map<K, E> inFlight);
 
     /** Completes an entry that got no result, with an outcome that makes its caller retry. */

@@ -72,8 +72,9 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
       if (led != null && led.role().isLeader()) {
         appender.append(led, marker, error -> collector.add(partition, outcomeOf(error)));
       } else if (partitionImage == null) {
-        // The partition was deleted, unless this broker has just started and has no metadata yet.
-        // In that case it does not know the transaction state topic either.
+        // A partition that is missing from the metadata was deleted, unless this broker has just
+        // started and has no metadata yet. In that case the transaction state topic is missing from
+        // the metadata too.
         boolean deleted = image.topic(TransactionStateTopic.NAME) != null;
         collector.add(partition, deleted ? TxnMarkerOutcome.DONE : TxnMarkerOutcome.RETRY);
       } else {
@@ -97,10 +98,11 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
   static TxnMarkerOutcome outcomeOf(ErrorCode error) {
     return switch (error) {
       case NONE -> TxnMarkerOutcome.DONE;
-      // The partition has seen a higher producer epoch, so any open transaction there is a later
-      // one.
+      // The marker is not needed: the partition has seen a higher producer epoch, so any open
+      // transaction there is a later one.
       case INVALID_PRODUCER_EPOCH -> TxnMarkerOutcome.DONE;
-      // The producer cannot have written transactionally to a log with an old message format.
+      // The marker is not needed: the producer cannot have written transactionally to a log with an
+      // old message format.
       case UNSUPPORTED_FOR_MESSAGE_FORMAT, UNSUPPORTED_VERSION -> TxnMarkerOutcome.DONE;
       case TRANSACTION_COORDINATOR_FENCED -> TxnMarkerOutcome.COORDINATOR_FENCED;
       default -> TxnMarkerOutcome.RETRY;

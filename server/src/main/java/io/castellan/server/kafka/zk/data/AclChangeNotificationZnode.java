@@ -42,7 +42,10 @@ public final class AclChangeNotificationZnode {
         });
   }
 
-  /** Returns the type name in upper case with underscores. */
+  /**
+   * Returns the resource type's name in upper case with underscores, such as {@code
+   * TRANSACTIONAL_ID}.
+   */
   private static String typeName(ResourceType type) {
     return type.name().toUpperCase(Locale.ROOT);
   }

@@ -54,7 +54,10 @@ public record BrokerZnode(
     }
   }
 
-  /** Encodes the registration in the version that the format specifies. */
+  /**
+   * Encodes the broker registration in the JSON version that {@code inter.broker.protocol.version}
+   * implies.
+   */
   public byte[] encode(KafkaZnodeVersions format) {
     BrokerEndpoint plaintext =
         endpoints.stream()

@@ -13,7 +13,10 @@ public final class ClusterIdZnode {
 
   private ClusterIdZnode() {}
 
-  /** Encodes the cluster ID. Unlike in other znodes, the version is a string. */
+  /**
+   * Encodes the cluster ID znode. Its JSON {@code version} field is a string, whereas other znodes
+   * use a number.
+   */
   public static byte[] encode(String clusterId) {
     return ZnodeJsonWriter.writeObject(
         json -> {

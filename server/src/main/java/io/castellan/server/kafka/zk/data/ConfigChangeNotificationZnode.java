@@ -43,7 +43,8 @@ public final class ConfigChangeNotificationZnode {
       return null;
     }
     if (value instanceof String topic) {
-      return "topics/" + topic; // The Kafka 0.8 format.
+      // In the Kafka 0.8 format, the notification is just the topic name as a JSON string.
+      return "topics/" + topic;
     }
     if (!(value instanceof ZnodeJsonObject json)) {
       return null;
@@ -52,7 +53,8 @@ public final class ConfigChangeNotificationZnode {
     if (entityPath != null) {
       return entityPath;
     }
-    String type = json.textOrNull("entity_type"); // The Kafka 0.9 format.
+    // The Kafka 0.9 format has separate fields for the entity type and name.
+    String type = json.textOrNull("entity_type");
     String name = json.textOrNull("entity_name");
     return type == null || name == null ? null : type + "/" + name;
   }

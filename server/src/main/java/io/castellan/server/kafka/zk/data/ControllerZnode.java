@@ -23,7 +23,7 @@ public record ControllerZnode(int brokerId, long timestampMs, int kraftControlle
         });
   }
 
-  /** Parses any format version. */
+  /** Parses the {@code /controller} znode in any of its format versions. */
   public static ControllerZnode decode(byte @Nullable [] data) {
     ZnodeJsonObject json = ZnodeJsonObject.parse(PATH, data);
     return new ControllerZnode(

@@ -46,7 +46,7 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
     return ZnodeJsonObject.parse(PATH, data).intOr("version", 1) == 1;
   }
 
-  /** Parses any format version. */
+  /** Parses the {@code /feature} znode in any of its format versions. */
   public static FeatureZnode decode(byte @Nullable [] data) {
     ZnodeJsonObject json = ZnodeJsonObject.parse(PATH, data);
     ZnodeJsonObject features = json.objectOrEmpty("features");

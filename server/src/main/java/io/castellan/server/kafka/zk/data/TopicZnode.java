@@ -82,7 +82,7 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     }
   }
 
-  /** Parses any format version. */
+  /** Parses a topic znode in any of its format versions. */
   public static TopicZnode decode(String topic, byte @Nullable [] data) {
     String path = path(topic);
     ZnodeJsonObject json = ZnodeJsonObject.parse(path, data);

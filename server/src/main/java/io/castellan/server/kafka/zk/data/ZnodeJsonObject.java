@@ -53,7 +53,8 @@ final class ZnodeJsonObject {
     } catch (JsonProcessingException e) {
       throw new MalformedKafkaZnodeException(
           path, "not JSON: " + firstLine(e.getOriginalMessage()));
-    } catch (IOException e) { // The bytes are not valid text.
+    } catch (IOException e) {
+      // Parsing failed because the znode's bytes are not valid text.
       throw new MalformedKafkaZnodeException(path, "not JSON: " + firstLine(e.getMessage()));
     }
   }

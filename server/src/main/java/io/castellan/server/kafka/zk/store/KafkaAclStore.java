@@ -50,7 +50,9 @@ public final class KafkaAclStore {
       List.of(
           AclChangeNotificationZnode.LITERAL_PARENT, AclChangeNotificationZnode.EXTENDED_PARENT);
 
-  /** The entries that stand in for a resource's ACLs if those have never been read successfully. */
+  /**
+   * The deny-all entries that are used for a resource whose ACLs have never been read successfully.
+   */
   private static final Set<KafkaAclEntry> DENY_ALL =
       Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, false));
 
@@ -71,7 +73,10 @@ public final class KafkaAclStore {
   /** The ACLs read so far by a full load, or null if no load is in progress. */
   private @Nullable Map<ResourcePattern, Set<KafkaAclEntry>> loading;
 
-  /** Whether a change was missed during the current load, which must then be repeated. */
+  /**
+   * Whether an ACL change notification was missed during the current full load, in which case the
+   * load must be repeated.
+   */
   private boolean reloadPending;
 
   public KafkaAclStore(RetryingZkClient znodes, Executor lane, LongSupplier wallClockMs) {
@@ -109,8 +114,8 @@ public final class KafkaAclStore {
   }
 
   /**
-   * Watches the notification parents. Existing notifications are skipped because a full load
-   * follows.
+   * Sets watches on the parent znodes of the ACL change notifications. Existing notifications are
+   * skipped, because a full load of the ACLs follows.
    */
   private void watch(int index, Runnable done) {
     if (index == NOTIFICATION_PARENTS.size()) {
@@ -126,7 +131,8 @@ public final class KafkaAclStore {
             onListFailure(parent, result.error());
             return;
           }
-          // Sequence numbers go back if ZooKeeper was restored or wiped.
+          // Forget the last seen notification sequence number, because the numbers start lower
+          // again if ZooKeeper was restored or wiped.
           lastSequences.remove(parent);
           for (String name : result.get().children()) {
             lastSequences.merge(parent, AclChangeNotificationZnode.sequence(name), Math::max);
@@ -294,7 +300,10 @@ public final class KafkaAclStore {
     }
   }
 
-  /** Updates the ACLs of one resource, including in a full load that has already read it. */
+  /**
+   * Updates the cached ACLs of one resource. If a full load is in progress and has already read
+   * that resource, its result is updated too.
+   */
   private void put(ResourcePattern pattern, Set<KafkaAclEntry> entries, Runnable done) {
     set(acls, pattern, entries);
     if (loading != null) {
@@ -390,10 +399,10 @@ public final class KafkaAclStore {
   }
 
   /**
-   * Reads, updates and conditionally writes the ACLs, retrying on conflicts.
+   * Reads, updates and conditionally writes a resource's ACLs, retrying on version conflicts.
    *
-   * @param attempted the entries of the write that conflicted, which may have been applied if its
-   *     response was lost and it was retried
+   * @param attempted the entries of the previous write, which reported a conflict; that write may
+   *     have succeeded anyway, if its response was lost and its retry caused the conflict
    */
   private void updateOnLane(
       ResourcePattern pattern,
@@ -432,7 +441,8 @@ public final class KafkaAclStore {
               error -> {
                 switch (error) {
                   case OK -> notifyChange(pattern, after, done);
-                  // A concurrent update won, so retry on top of it.
+                  // Another client changed the ACLs first, so read them again and reapply the
+                  // update.
                   case BAD_VERSION, NODE_EXISTS, NO_NODE ->
                       updateOnLane(pattern, updater, after, done);
                   default -> done.accept(ZkToKafkaErrorMapper.toErrorCode(error));

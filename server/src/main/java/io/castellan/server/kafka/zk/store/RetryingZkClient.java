@@ -31,7 +31,10 @@ import org.slf4j.LoggerFactory;
 public final class RetryingZkClient {
   private static final Logger log = LoggerFactory.getLogger(RetryingZkClient.class);
 
-  /** The maximum number of operations that one iteration keeps in flight. */
+  /**
+   * The maximum number of ZooKeeper operations that one bulk operation over a list of items keeps
+   * in flight.
+   */
   private static final int MAX_IN_FLIGHT = 512;
 
   /** The number of znodes per multi-read request. */
@@ -47,7 +50,10 @@ public final class RetryingZkClient {
   private final BrokerZnodeAclPolicy aclPolicy;
   private boolean closed;
 
-  /** Cleared once the server turns out not to support multi-read. */
+  /**
+   * Whether to use multi-read requests. Set to false once the ZooKeeper server turns out not to
+   * support them.
+   */
   private boolean multiReadSupported = true;
 
   public RetryingZkClient(ZkClient zk, BrokerZnodeAclPolicy aclPolicy) {
@@ -150,8 +156,9 @@ public final class RetryingZkClient {
             }
             done.run();
           } else {
-            // Only UNIMPLEMENTED disables multi-read. A server before 3.6 closes the connection on
-            // a multi-read, which also fails other requests in flight.
+            // Fall back to single reads, but disable multi-read permanently only on UNIMPLEMENTED.
+            // A ZooKeeper server before 3.6 closes the connection on a multi-read, which also fails
+            // the other requests in flight.
             multiReadSupported &= results.error() != KeeperError.UNIMPLEMENTED;
             readIndividually(batch, pathOf, action, done);
           }

@@ -5,7 +5,7 @@ import java.security.SecureRandom;
 
 /** Generates random IDs for clusters and topics. Thread-safe. */
 public final class UuidGenerator {
-  /** Reserved for the KRaft metadata topic (KIP-516). */
+  /** The topic ID that is reserved for the KRaft metadata topic (KIP-516). */
   private static final Uuid METADATA_TOPIC_ID = new Uuid(0, 1);
 
   private static final SecureRandom RANDOM = new SecureRandom();

@@ -87,9 +87,10 @@ public final class ZkDelegationTokenStore {
             reader.childNames(
                 DelegationTokenZnode.CHANGES,
                 notifications -> {
-                  // Sequence numbers go back if ZooKeeper was restored or wiped.
+                  // Forget the last seen notification sequence number, because the numbers start
+                  // lower again if ZooKeeper was restored or wiped.
                   lastSequence = -1;
-                  // Skip the existing notifications, because a full load follows.
+                  // Skip the existing change notifications, because all tokens are loaded next.
                   notifications.forEach(
                       name -> lastSequence = Math.max(lastSequence, sequence(name)));
                   readAll(done);
@@ -103,7 +104,8 @@ public final class ZkDelegationTokenStore {
         result -> {
           if (!result.isOk()) {
             if (result.error() != KeeperError.SESSION_EXPIRED) {
-              // A session expiry is not logged, because the next session loads the tokens.
+              // Log every error except a session expiry, after which the next ZooKeeper session
+              // loads the tokens again.
               log.error("Failed to load delegation tokens from ZooKeeper error={}", result.error());
             }
             done.run();

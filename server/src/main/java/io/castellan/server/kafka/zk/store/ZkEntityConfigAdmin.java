@@ -162,7 +162,8 @@ public final class ZkEntityConfigAdmin {
   }
 
   /**
-   * Checks whether a conflict was caused by this same write, retried after its response was lost.
+   * Checks whether a version conflict was caused by this write itself, which happens if it
+   * succeeded but was retried because its response was lost.
    */
   private void resolveConflict(Replacement replacement) {
     znodes.read(
@@ -200,7 +201,9 @@ public final class ZkEntityConfigAdmin {
         replacement.expected.version,
         error -> {
           switch (error) {
-            case NOT_EMPTY -> write(replacement); // The user still has per-client configs.
+            // The user's znode still has children with per-client configs, so write an empty config
+            // instead of deleting it.
+            case NOT_EMPTY -> write(replacement);
             case OK, NO_NODE -> removeParents(replacement.path(), () -> notifyChange(replacement));
             case BAD_VERSION -> replacement.onConflict.run();
             default -> replacement.done.accept(ZkToKafkaErrorMapper.toErrorCode(error));

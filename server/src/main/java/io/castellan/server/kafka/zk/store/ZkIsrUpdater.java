@@ -50,7 +50,8 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
       Consumer<AlterPartitionResult> callback) {
     lane.execute(
         () -> {
-          // Time out, because an operation of an expired session may never complete.
+          // Set a timeout, because a ZooKeeper operation may never complete if its session has
+          // expired.
           AtomicBoolean completed = new AtomicBoolean();
           ScheduledTaskHandle timeout =
               lane.schedule(

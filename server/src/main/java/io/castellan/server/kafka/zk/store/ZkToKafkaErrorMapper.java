@@ -12,9 +12,11 @@ public final class ZkToKafkaErrorMapper {
     return switch (result) {
       case OK -> ErrorCode.NONE;
       case NO_AUTH -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-      // The data exceeds the znode size limit. Clients do not retry this error.
+      // The data exceeds the znode size limit. POLICY_VIOLATION is returned because clients do not
+      // retry it.
       case MARSHALLING_ERROR -> ErrorCode.POLICY_VIOLATION;
-      // Typically the session was lost. The outcome is unknown and a retry may succeed.
+      // Any other error typically means that the ZooKeeper session was lost. The write's outcome is
+      // unknown, and a retry may succeed.
       default -> ErrorCode.REQUEST_TIMED_OUT;
     };
   }

@@ -98,7 +98,7 @@ class ReplicaAlterLogDirsManagerTest {
   }
 
   @Test
-  void movesLogThatStartsInsideBatch() {
+  void movesLogWhoseStartOffsetIsInsideBatch() {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), SMALL_SEGMENTS)) {
       broker.becomeLeader(PARTITION, 1);
       broker.append(PARTITION, "a", "b", "c");
@@ -142,7 +142,7 @@ class ReplicaAlterLogDirsManagerTest {
   }
 
   @Test
-  void staleViewReadsFromNewLogAfterMove() {
+  void logSnapshotTakenBeforeMoveIsStillReadableAfterMove() {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), SMALL_SEGMENTS)) {
       broker.becomeLeader(PARTITION, 1);
       broker.assertAppends(PARTITION, "value");
@@ -155,7 +155,7 @@ class ReplicaAlterLogDirsManagerTest {
   }
 
   @Test
-  void rejectsUnknownDirectoryAndRemembersPreferredOne() {
+  void rejectsUnknownDirectoryAndRemembersDirectoryForPartitionNotYetHosted() {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), SMALL_SEGMENTS)) {
       broker.becomeLeader(PARTITION, 1);
       String unknownDirectory = root.resolve("c").toString();
@@ -364,7 +364,10 @@ class ReplicaAlterLogDirsManagerTest {
     }
   }
 
-  /** A follower can truncate to a new leader's log during a long move. */
+  /**
+   * The source log may be truncated during a long move, when a follower truncates to match a new
+   * leader.
+   */
   @Test
   void futureLogIsTruncatedWithSourceLog() {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), Map.of())) {
@@ -398,7 +401,9 @@ class ReplicaAlterLogDirsManagerTest {
             log.truncateTo(28, 0);
             copier.copyChunk(move, 0);
             assertEquals(28, copy.logEndOffset());
-            log.truncateTo(14, 0); // removes all of the second epoch and one earlier record
+            // This truncation removes all records of the second leader epoch and one record of the
+            // first.
+            log.truncateTo(14, 0);
             log.becomeLeader(3);
             copier.copyChunk(move, 0);
             assertEquals(14, copy.logEndOffset());

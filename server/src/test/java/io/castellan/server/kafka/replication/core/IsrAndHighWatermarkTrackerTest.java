@@ -23,13 +23,13 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void highWatermarkWaitsForReplicaPendingIsrExpansion() {
+  void highWatermarkWaitsForReplicaThatIsBeingAddedToIsr() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     assertEquals(List.of(1, 2), proposed.isr());
     assertEquals(7, proposed.partitionEpoch());
 
-    // At this time the follower no longer counts as caught up.
+    // By this time, the follower has lagged too long to count as caught up.
     long later = NOW + 2 * MAX_LAG_MS;
     assertEquals(10, tracker.highWatermark(10, 20, 1, later));
     assertTrue(tracker.onRejected(proposed, NOW));
@@ -37,7 +37,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void highWatermarkIgnoresCaughtUpReplicaWhoseJoinWasRejected() {
+  void highWatermarkIgnoresCaughtUpReplicaWhoseIsrExpansionWasRejected() {
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     assertTrue(tracker.onRejected(requireNonNull(tracker.maybeExpandIsr(2, 10)), NOW));
     // the follower's last fetch before it shuts down
@@ -52,7 +52,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void ignoresRejectionWhileEarlierRequestMayArrive() {
+  void ignoresIsrChangeRejectionWhileUnansweredAttemptMayStillCommit() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     tracker.onOutcomeUnknown(NOW);
@@ -65,10 +65,12 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void acceptsRejectionAfterMaxLagTime() {
+  void acceptsIsrChangeRejectionOnceUnansweredAttemptIsOlderThanMaxLagTime() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
-    tracker.onOutcomeUnknown(NOW); // for example, follower 2 was also the controller and has failed
+    // The ISR change gets no response, for example because follower 2 was also the controller and
+    // has failed.
+    tracker.onOutcomeUnknown(NOW);
 
     assertFalse(tracker.onRejected(proposed, NOW + MAX_LAG_MS - 1));
     assertTrue(tracker.onRejected(proposed, NOW + MAX_LAG_MS));
@@ -137,11 +139,11 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   /**
-   * A parked follower is caught up on an idle partition, so its fetches skip that partition. Those
-   * fetches must still count for its lag time.
+   * The fetches of a follower that is caught up on an idle partition skip that partition. Those
+   * fetches must still count when the follower's lag time is computed.
    */
   @Test
-  void parkedFollowerIsCaughtUpAsOfLastFetch() {
+  void followerOfIdlePartitionCountsAsCaughtUpAtItsLastFetch() {
     becomeLeader(6, 8, List.of(1, 2, 3));
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     tracker.onFetch(3, 10, 0, -1, 10, NOW);

@@ -176,8 +176,8 @@ class PartitionReplicationSimulationTest {
     private void sendLeaderAndIsr() {
       ReplicationSimulationController.State state = controller.state();
       for (ReplicationSimulationReplica broker : brokers) {
-        // Only the current incarnation accepts the request, because a LeaderAndIsr request carries
-        // the target's broker epoch (KIP-380).
+        // A broker that has restarted since the request was sent ignores it, because a LeaderAndIsr
+        // request carries the target's broker epoch (KIP-380).
         int incarnation = broker.incarnation;
         send(
             broker,

@@ -64,7 +64,8 @@ final class ReplicationSimulationController {
       return false;
     }
     if (change.isr().equals(state.isr()) && change.partitionEpoch() == state.version() - 1) {
-      return true; // already committed by an attempt whose response was lost
+      // An earlier attempt, whose response was lost, has already committed this ISR change.
+      return true;
     }
     if (change.partitionEpoch() != state.version() || !live.containsAll(change.isr())) {
       return false;

@@ -27,11 +27,11 @@ class ListenerSecurityManagerTest {
   private static final String KEYS = "listener.name.safe.ssl.keystore.location";
 
   /**
-   * Dynamic config changes are validated and written one at a time, but the broker may read two of
-   * them at once.
+   * Dynamic config changes are validated and written one at a time, but the broker may see two of
+   * them in a single read from ZooKeeper.
    */
   @Test
-  void appliesTwoListenerChangesReadAtOnceAndStillAppliesLaterChanges(@TempDir Path dir)
+  void appliesTwoListenerConfigChangesSeenInOneReadAndLaterChanges(@TempDir Path dir)
       throws Exception {
     String keys = TestKeyStoreGenerator.make(dir.resolve("keys"), "CN=before", "").toString();
     String renewed = TestKeyStoreGenerator.make(dir.resolve("renewed"), "CN=after", "").toString();

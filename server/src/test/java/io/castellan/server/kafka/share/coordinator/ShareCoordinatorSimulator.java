@@ -36,12 +36,18 @@ public final class ShareCoordinatorSimulator {
   private final List<CoordinatorRecord> log = new ArrayList<>();
   private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
 
-  /** The keys for which the log has a record whose append was reported as failed. */
+  /**
+   * The share partitions for which the log has a record even though its append was reported as
+   * failed.
+   */
   private final Set<SharePartitionKey> divergentKeys = new HashSet<>();
 
   private ShareCoordinatorShard shard = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
 
-  /** A shard that only replays the log, for comparison. */
+  /**
+   * A second coordinator shard that only replays the log, so that its state can be compared with
+   * the active shard's.
+   */
   private ShareCoordinatorShard replayOnlyShard = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
 
   private boolean logChanged;

@@ -168,7 +168,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void shrinksRedeliveredBatchesAndArchivesAtDeliveryLimit() {
+  void redeliversInSmallerBatchesAndArchivesRecordsAtDeliveryLimit() {
     List<List<AcquiredRecords>> all = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       List<AcquiredRecords> acquired = acquire("a", 10, true);

@@ -23,7 +23,8 @@ final class SimulatedSharePartitionLog {
   void append() {
     int roll = random.nextInt(10);
     if (roll == 0) {
-      end += 1 + random.nextInt(3); // a compaction gap
+      // Skip a few offsets, as if compaction had removed their records.
+      end += 1 + random.nextInt(3);
     }
     long last = roll == 1 ? end : end + random.nextInt(12);
     boolean skipped = roll == 1 || roll == 2;

@@ -13,8 +13,9 @@ class DeadLetterTopicProducerTest {
    * The config lookup can throw, for example if an invalid value was written directly to ZooKeeper.
    */
   @Test
-  @SuppressWarnings("NullAway") // The code fails before it uses the null arguments.
-  void completesWriteWhenConfigLookupThrows() {
+  // Passing null is safe, because the config lookup throws before the null arguments are used.
+  @SuppressWarnings("NullAway")
+  void deadLetterWriteStillRunsItsCallbackWhenGroupConfigLookupThrows() {
     DeadLetterTopicProducer producer =
         new DeadLetterTopicProducer(
             group -> {

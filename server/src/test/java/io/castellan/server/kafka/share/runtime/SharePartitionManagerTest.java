@@ -100,8 +100,8 @@ class SharePartitionManagerTest {
     ErrorCode outcome =
         acknowledge(
             partition, memberId, List.of(new AcknowledgementBatch(offset, offset, List.of(type))));
-    // An empty acknowledgement waits until the lane has finished the work that the first one
-    // triggered.
+    // Send a second, empty acknowledgement to wait until the lane has finished all work that the
+    // real acknowledgement triggered.
     acknowledge(partition, memberId, List.of());
     return outcome;
   }
@@ -199,7 +199,8 @@ class SharePartitionManagerTest {
     for (int offset = 1; offset < MAX_LOCKS - 1; offset++) {
       acknowledge(partition, "a", offset, ACCEPT);
     }
-    // the first record is still in flight, so the window is full
+    // The first record is still unacknowledged, so the limit on in-flight records is still reached
+    // and no fetch is woken.
     assertEquals(0, woken.get());
     acknowledge(partition, "a", MAX_LOCKS - 1, RELEASE);
     assertEquals(1, woken.get());

@@ -18,8 +18,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests loading a corrupt transaction log. Records that can be parsed must not crash the
- * coordinator, because they would crash every successor too.
+ * Tests loading a corrupt transaction log. A corrupt record that can still be parsed must not crash
+ * the coordinator, because it would also crash every coordinator that takes over.
  */
 class CorruptTransactionStateTopicTest {
   private static final int LOGS = Integer.getInteger("castellan.seeds", 50) * 20;
@@ -47,7 +47,7 @@ class CorruptTransactionStateTopicTest {
               ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), 1);
           replayed++;
         } catch (RuntimeException e) {
-          // the shard runtime skips unreadable records
+          // Skip the unreadable record, as the broker does when it loads a coordinator's log.
         }
       }
       try {

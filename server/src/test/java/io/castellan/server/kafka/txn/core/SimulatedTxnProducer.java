@@ -147,7 +147,8 @@ final class SimulatedTxnProducer {
     added = 0;
     phase = usesV2 ? Phase.WRITING : Phase.ADDING;
     if (usesV2 && simulator.random.nextInt(10) == 0) {
-      committing = false; // abort before any partition is added
+      // Occasionally abort the transaction before any partition has been added to it.
+      committing = false;
       phase = Phase.ENDING;
     }
   }

@@ -54,7 +54,8 @@ class TxnCoordinatorSimulationTest {
     List<SimulatedTxnProducer> live = new ArrayList<>();
     for (int step = 0; step < STEPS; step++) {
       if (live.size() < IDS || simulator.random.nextInt(200) == 0) {
-        // The previous producer with this id does not know yet that it is a zombie.
+        // Start a new producer. Any earlier producer with the same transactional id keeps running
+        // until it learns that it is fenced.
         int number = all.size();
         SimulatedTxnProducer next =
             new SimulatedTxnProducer(

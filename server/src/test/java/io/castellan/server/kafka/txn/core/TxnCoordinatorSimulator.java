@@ -55,7 +55,7 @@ final class TxnCoordinatorSimulator {
   private int coordinatorEpoch;
   private long nextProducerId = 100;
 
-  /** The producer that was given each pair of producer id and epoch. */
+  /** Maps each (producer id, epoch) pair to the simulated producer that received it. */
   private final Map<String, String> owners = new HashMap<>();
 
   /** The requests that are still in flight after their producers timed out. */
@@ -82,7 +82,10 @@ final class TxnCoordinatorSimulator {
     shard = failOver();
   }
 
-  /** Turns each value into a transactional offset commit for a partition of its own. */
+  /**
+   * Turns each value appended to the simulated offsets partition into a transactional offset
+   * commit, using the value as the topic name.
+   */
   private final class OffsetCommitListener implements SimulatedTxnPartition.AppendListener {
     @Override
     public void onWritten(long producerId, short epoch, String value) {
@@ -118,8 +121,8 @@ final class TxnCoordinatorSimulator {
   }
 
   /**
-   * Returns the partitions to add to a transaction: all of them, or only the last one if that bug
-   * is injected.
+   * Returns the partitions to add to a transaction: normally all of them, but only the last one if
+   * the ADD_ONLY_LAST_PARTITION bug is injected.
    */
   List<TopicPartition> partitionsToAdd(List<TopicPartition> chosen) {
     return injectedBug == TxnCoordinatorSimulationBug.ADD_ONLY_LAST_PARTITION
@@ -296,11 +299,12 @@ final class TxnCoordinatorSimulator {
         continue;
       }
       TxnMarkerOutcome written = partition(partition).writeMarker(applyInjectedBug(sent));
-      // the response may be lost
+      // Occasionally simulate a lost response: the marker is written, but the coordinator must
+      // retry.
       outcomes.put(partition, roll == 1 ? TxnMarkerOutcome.RETRY : written);
     }
     if (sent.bumpsEpoch() && !faultsDisabled && random.nextInt(10) == 0) {
-      markers.add(sent); // a duplicate that arrives later
+      markers.add(sent); // Queue a duplicate of the markers, which is delivered later.
     }
     if (sent.coordinatorEpoch() == coordinatorEpoch) {
       submit((loaded, now, out) -> loaded.onMarkers(sent, outcomes, now, out));

@@ -72,7 +72,7 @@ class TxnChannelsTest {
   }
 
   @Test
-  void requestHasOneMarkerPerProducerAndMarkersMissingFromResponseAreRetried() throws Exception {
+  void sendsOneMarkerPerProducerInEachRequestAndRetriesUnansweredMarkers() throws Exception {
     TxnMarkerChannel channel = new TxnMarkerChannel(client, loop);
     List<Future<TxnMarkerOutcome>> outcomes =
         List.of(send(channel, 7), send(channel, 3), send(channel, 7), send(channel, 5));
@@ -92,7 +92,7 @@ class TxnChannelsTest {
   }
 
   @Test
-  void keepsSendingAfterFailedNegotiationAndFailedRequest() throws Exception {
+  void keepsSendingAfterApiVersionsExchangeFailsAndAfterRequestFails() throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> notNegotiated = submit(channel, true);
     try (Socket socket = accept()) {
@@ -109,7 +109,7 @@ class TxnChannelsTest {
   }
 
   @Test
-  void skipsVerificationAndRejectsAddsWhenBrokerLacksAddPartitionsToTxnV4() throws Exception {
+  void brokerWithoutAddPartitionsToTxnV4SkipsVerificationAndCannotAddPartitions() throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> verification = submit(channel, false);
     try (Socket socket = accept()) {
@@ -174,8 +174,10 @@ class TxnChannelsTest {
   }
 
   private static List<Long> producerIds(ByteBuf request) {
-    request.skipBytes(8); // API key, version and correlation id
-    request.skipBytes(request.readShort() + 1); // client id and tagged fields
+    // Skip the API key, API version and correlation id of the request header.
+    request.skipBytes(8);
+    // Skip the client id and the empty tagged fields of the request header.
+    request.skipBytes(request.readShort() + 1);
     return CODECS.of(WriteTxnMarkers.Request.class, (short) 1).read(request).markers().stream()
         .map(WritableTxnMarker::producerId)
         .toList();
@@ -191,7 +193,7 @@ class TxnChannelsTest {
     ByteBuf request = readRequest(socket);
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     out.writeInt(4 + body.readableBytes());
-    out.writeInt(request.getInt(4)); // the correlation id
+    out.writeInt(request.getInt(4)); // Echo the request's correlation id.
     out.write(ByteBufUtil.getBytes(body));
     out.flush();
     return request;

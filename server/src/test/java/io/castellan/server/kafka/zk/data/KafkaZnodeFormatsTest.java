@@ -344,7 +344,7 @@ final class KafkaZnodeFormatsTest {
   }
 
   @Test
-  void derivesFormatFromProtocolVersion() {
+  void derivesZnodeFormatsFromInterBrokerProtocolVersion() {
     assertEquals(new KafkaZnodeVersions(4, false, 0, false), KafkaZnodeVersions.of("2.6-IV0"));
     assertEquals(new KafkaZnodeVersions(4, false, 0, false), KafkaZnodeVersions.of("0.10.2"));
     assertEquals(new KafkaZnodeVersions(5, false, 1, false), KafkaZnodeVersions.of("2.7"));

@@ -35,7 +35,7 @@ class KafkaAclStoreTest extends BrokerMembershipTestBase {
 
   /** Rebuilding the snapshot per resource would take minutes with tens of thousands of ACLs. */
   @Test
-  void initialLoadPublishesOneSnapshot() throws Exception {
+  void initialLoadOfManyAclsRebuildsSnapshotOnlyOnce() throws Exception {
     put("/kafka-acl", null);
     put("/kafka-acl/Topic", null);
     for (int from = 0; from < RESOURCES; from += BATCH_SIZE) {
@@ -69,7 +69,7 @@ class KafkaAclStoreTest extends BrokerMembershipTestBase {
    * notification has been created yet.
    */
   @Test
-  void publishesAclsWhenConflictingWriteHasSameContent() throws Exception {
+  void aclUpdateTakesEffectWhenVersionConflictFindsSameAclsAlreadyStored() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     broker.zkStores().aclStore().loadAndWatch().get(20, TimeUnit.SECONDS);
     CompletableFuture<ErrorCode> done = new CompletableFuture<>();

@@ -29,7 +29,7 @@ class ZkEntityConfigAdminTest extends BrokerMembershipTestBase {
 
   /** Models a write that was applied but retried after a lost response. */
   @Test
-  void treatsConflictWithIdenticalContentAsSuccess() throws Exception {
+  void versionConflictCountsAsSuccessIfZnodeAlreadyHasTheNewConfig() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     ZkEntityConfigAdmin.VersionedConfig absent = readConfig(broker, USER);
     put("/config/users/alice", "{\"version\":1,\"config\":{\"a\":\"1\"}}");
@@ -38,7 +38,7 @@ class ZkEntityConfigAdminTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void deletesEmptyEntityUnlessItHasChildren() throws Exception {
+  void deletesZnodeOfEmptyConfigUnlessItHasChildren() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     String client = USER + "/clients/app";
     setConfig(broker, USER, Map.of("a", "1"));
