@@ -39,7 +39,10 @@ class KafkaDataDirCompatTest {
   private static final List<String> TOPICS =
       List.of("plain", "gzipped", "lz4-ed", "zstd-ed", "snappy-ed");
 
-  /** Each codec name is also used as a topic name. */
+  /**
+   * The compression codecs to test with old message formats. Each codec's records go to a topic
+   * named after the codec.
+   */
   private static final List<String> OLD_CODECS = List.of("none", "gzip", "snappy", "lz4");
 
   private static final int RECORDS = 1_500;
@@ -94,7 +97,10 @@ class KafkaDataDirCompatTest {
         afterSecondWrite::toString);
   }
 
-  /** All acknowledged records must be present, and partial writes must not prevent startup. */
+  /**
+   * After a crash, the next broker must start despite partial writes and must have every
+   * acknowledged record.
+   */
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
   void opensDirectoriesAfterUncleanShutdown(@TempDir Path directory) {

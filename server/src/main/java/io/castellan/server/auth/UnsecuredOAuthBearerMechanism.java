@@ -32,7 +32,7 @@ public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism 
   private static final String OPTION_PREFIX = "unsecuredValidator";
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** Separates the fields of the client's initial response. */
+  /** The character that separates the fields of an OAUTHBEARER client's initial response. */
   private static final String SEPARATOR = "\u0001";
 
   private static final Pattern GS2_HEADER = Pattern.compile("n,(?:a=([^,]*))?,");
@@ -124,7 +124,8 @@ public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism 
     @Override
     public byte[] evaluateResponse(byte[] message) throws SaslException {
       if (failureMessage != null) {
-        // The client has acknowledged the error response, so authentication now fails.
+        // The token was rejected in the previous step, and this message is the client's
+        // acknowledgement of that error. Now fail the authentication.
         throw new SaslException(failureMessage);
       }
       String[] parts = new String(message, StandardCharsets.UTF_8).split(SEPARATOR, -1);

@@ -53,7 +53,7 @@ class UnsecuredOAuthBearerMechanismTest {
   }
 
   @Test
-  void sendsErrorStatusThenRejectsInvalidToken() throws SaslException {
+  void invalidTokenGetsErrorChallengeBeforeAuthenticationFails() throws SaslException {
     for (String claims :
         new String[] {
           "{'exp':1002}", "{'sub':'ann'}", "{'sub':'ann','exp':1000}", "{'sub':'a','exp':2,'iat':3}"

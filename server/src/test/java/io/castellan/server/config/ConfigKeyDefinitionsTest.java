@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class ConfigKeyDefinitionsTest {
   @Test
-  void hasEveryBrokerKeyOfApacheKafka392() {
+  void definesEveryBrokerConfigOfApacheKafka() {
     List<ConfigKey> keys =
         ConfigTable.broker().keys().stream()
             .filter(k -> List.of("3.9", "internal").contains(k.line()))
@@ -29,7 +29,7 @@ class ConfigKeyDefinitionsTest {
   }
 
   @Test
-  void hasEveryTopicKeyOfApacheClient() throws Exception {
+  void definesEveryTopicConfigKnownToApacheKafkaClient() throws Exception {
     Set<String> tableKeys = new TreeSet<>();
     ConfigTable.topic().keys().forEach(k -> tableKeys.add(k.name()));
     List<String> missing = new ArrayList<>();

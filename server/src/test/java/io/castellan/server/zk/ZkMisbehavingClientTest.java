@@ -51,7 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests that clients that send malformed frames, disconnect early, stop reading or open many
  * connections do not affect other clients.
  */
-@SuppressWarnings("try") // ZooKeeper.close() throws InterruptedException
+// javac warns because ZooKeeper.close() can throw InterruptedException.
+@SuppressWarnings("try")
 class ZkMisbehavingClientTest {
   @TempDir Path directory;
 
@@ -210,7 +211,8 @@ class ZkMisbehavingClientTest {
         client.awaitClose();
       }
       for (int i = 0; i < 3; i++) {
-        // SASL requests bypass the request pipeline and must not stay counted
+        // SASL requests bypass the request pipeline. Check that their bytes do not keep counting
+        // toward the limit on large requests.
         try (RawZkClient client = server.rawClient()) {
           client.connect(0, new byte[16], 10_000);
           client.send(1, OpCode.SASL, new Sasl.Request(new byte[2000])::write);
@@ -250,7 +252,7 @@ class ZkMisbehavingClientTest {
   }
 
   @Test
-  void pipelinedWriteUsesPrecedingAuthRequest() throws Exception {
+  void pipelinedWriteRunsWithIdentityFromPrecedingAuthRequest() throws Exception {
     byte[] credentials = "bob:secret".getBytes(StandardCharsets.UTF_8);
     try (TestZkServer server = TestZkServer.start(directory);
         RawZkClient client = connect(server)) {
@@ -342,7 +344,9 @@ class ZkMisbehavingClientTest {
   @Test
   void notifiesEveryClientWatchingSameZnode() throws Exception {
     int count = 300;
-    int sessionTimeoutMs = 60_000; // the first client is idle until all have connected
+    // Use a long session timeout, because the first client stays idle until all the others have
+    // connected.
+    int sessionTimeoutMs = 60_000;
     Map<String, String> config = Map.of("maxSessionTimeout", Integer.toString(sessionTimeoutMs));
     try (TestZkServer server = TestZkServer.start(directory, config);
         ZooKeeper writer = server.client()) {

@@ -16,7 +16,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that read and write limits behave the same in the interpreted and compiled codecs. */
 class MessageDecodeLimitsTest {
-  /** A request with two topics of three partitions each: eight entries and ten bytes of strings. */
+  /**
+   * A request with two topics of three partitions each. Decoding it counts eight array elements and
+   * ten string bytes against the limits.
+   */
   private static final DescribeProducers.Request REQUEST =
       new DescribeProducers.Request(
           Collections.nCopies(

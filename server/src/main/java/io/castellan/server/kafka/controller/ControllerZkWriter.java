@@ -37,10 +37,15 @@ final class ControllerZkWriter {
 
   /** Receives the results of the writes. */
   interface ResultListener {
-    /** Called with the new versions of successfully written states. */
+    /**
+     * Called with the new znode versions of the partition states that were written successfully.
+     */
     void onStatesWritten(Map<TopicPartition, Integer> versions);
 
-    /** Called when a state write failed because the znode differs from what was expected. */
+    /**
+     * Called when the write of a partition state failed because its znode was not in the expected
+     * state.
+     */
     void onStateConflict(TopicPartition topicPartition);
 
     /** Called with the new version of a written assignment, or -1 on a conflict. */
@@ -136,15 +141,18 @@ final class ControllerZkWriter {
   }
 
   /**
-   * Returns an encoder that caches its results, because thousands of partitions share a few
-   * distinct states.
+   * Returns an encoder of partition states that caches its results, because thousands of partitions
+   * share a few distinct states.
    */
   private Function<PartitionStateZnode, byte[]> cachingEncoder() {
     Map<PartitionStateZnode, byte[]> encoded = new HashMap<>();
     return state -> encoded.computeIfAbsent(state, key -> key.encode(format));
   }
 
-  /** Writes the states in one multi, and retries them individually if it fails. */
+  /**
+   * Writes the partition states in one ZooKeeper multi, and retries them one by one if the multi
+   * fails.
+   */
   private void setStates(List<ControllerZnodeWrite.SetState> sets) {
     Function<PartitionStateZnode, byte[]> encoder = cachingEncoder();
     List<ZkMultiOperation> writes = new ArrayList<>(sets.size());
@@ -167,7 +175,9 @@ final class ControllerZkWriter {
             }
             listener.onStatesWritten(versions);
           } else if (result.error() == KeeperError.SESSION_EXPIRED) {
-            return; // The next controller makes these writes.
+            // The session has expired, so leave these partition state writes to the next
+            // controller.
+            return;
           } else if (sets.size() > 1) {
             sets.forEach(set -> setStates(List.of(set)));
           } else {
@@ -177,13 +187,13 @@ final class ControllerZkWriter {
   }
 
   /**
-   * Creates the states in batches. A failed batch is retried per partition, because a previous
-   * controller or a retried multi may have created some of the znodes.
+   * Creates partition state znodes in batches. A failed batch is retried per partition, because a
+   * previous controller or a retried multi may have created some of the znodes.
    */
   private void createStates(ControllerZnodeWrite.CreateStates create) {
     List<Map.Entry<Integer, PartitionStateZnode>> states =
         new ArrayList<>(create.states().entrySet());
-    // The partitions znode is created together with partition 0.
+    // The topic's "partitions" parent znode is created together with the znodes of partition 0.
     boolean withParent = create.states().containsKey(0);
     Function<PartitionStateZnode, byte[]> encoder = cachingEncoder();
     for (int from = 0; from < states.size(); from += PARTITIONS_PER_MULTI) {
@@ -244,7 +254,8 @@ final class ControllerZkWriter {
         List.of(createPersistentOp(path)),
         result -> {
           if (result.error() != KeeperError.SESSION_EXPIRED) {
-            // Other errors are ignored here, because creating the child znode reports them.
+            // Continue after any error except session expiry. If this parent znode is still
+            // missing, the creation of its child fails and reports the error.
             done.run();
           }
         });
@@ -319,7 +330,9 @@ final class ControllerZkWriter {
           if (result.isOk() || result.error() == KeeperError.NO_NODE) {
             done.run();
           } else if (result.error() == KeeperError.NOT_EMPTY) {
-            deleteTree(path, done); // A child was added in the meantime.
+            // A child znode was created after the children were listed, so delete the subtree
+            // again.
+            deleteTree(path, done);
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
             log.error("Failed to delete znode path={} error={}", path, result.error());
           }

@@ -104,10 +104,11 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         }
         LogSegmentSlice slice = read.slice();
         if (slice == null) {
-          return ErrorCode.NONE; // the remaining records were removed by compaction
+          // There is nothing more to read, because compaction removed the remaining records.
+          return ErrorCode.NONE;
         }
         long next = readBatches(slice, buffer.clear(), offset, sink);
-        // A corrupt batch may have an arbitrary last offset.
+        // Validate the next offset, because a corrupt batch may claim any last offset.
         if (next <= offset || (next > end && next > handle.view().logEndOffset())) {
           throw new IOException(
               "Corrupt batch at offset "

@@ -234,13 +234,16 @@ public final class BrokerLifecycle implements AutoCloseable {
           controllerClient.close();
         });
     if (zk.closeAndConfirm()) {
-      // Clear the file only after a confirmed close. If it is kept, the next process closes the
-      // session, as it does after a kill.
+      // Clear the stored session credentials only if ZooKeeper confirmed the close. Otherwise the
+      // next broker process uses them to close the session, as it does after a kill.
       sessionFile.clear();
     }
   }
 
-  /** Publishes metadata changes from now on, and starts the connection timeout. */
+  /**
+   * Starts publishing metadata changes, and schedules a startup failure in case no ZooKeeper
+   * session is established within the connection timeout.
+   */
   private void startOnLane() {
     lane.onDrained(metadataCache::publishPending);
     int timeoutMs = membershipConfig.config().zooKeeper().connectionTimeoutMs();
@@ -354,7 +357,8 @@ public final class BrokerLifecycle implements AutoCloseable {
    */
   private void onUnknownFeature(String reason) {
     if (joined.isDone()) {
-      throw new IllegalStateException(reason); // This stops the lane and with it the process.
+      // The uncaught exception stops the controller lane, which stops the broker process.
+      throw new IllegalStateException(reason);
     }
     failStart(reason);
   }
@@ -420,8 +424,8 @@ public final class BrokerLifecycle implements AutoCloseable {
 
     @Override
     public void onEvent(EventType type, String path) {
-      // ACLs and tokens are watched before the broker joins, and a skipped event would not re-arm
-      // its watch.
+      // Pass events to the ACL and delegation token stores even before the broker has joined the
+      // cluster, because a skipped event would leave their watch unset.
       if (closed || zkStores.onEvent(path) || membership == null) {
         return;
       }

@@ -92,7 +92,8 @@ final class DynamicConfigWatcher {
     reader.childNames(
         ConfigChangeNotificationZnode.PARENT,
         names -> {
-          // Sequence numbers go back if ZooKeeper was restored or wiped.
+          // Recompute the last notification sequence number from scratch, because it decreases if
+          // ZooKeeper was restored from a backup or wiped.
           lastSequence = -1;
           for (String name : names) {
             lastSequence = Math.max(lastSequence, ConfigChangeNotificationZnode.sequence(name));
@@ -213,7 +214,8 @@ final class DynamicConfigWatcher {
                 EntityConfigZnode.TOPICS,
                 (topic, config) -> {
                   delta.putTopicConfig(topic, config);
-                  // The config may have changed between sessions.
+                  // Report every topic's config as changed, because a change between two ZooKeeper
+                  // sessions may have been missed.
                   onTopicConfig.accept(topic, config);
                 },
                 () ->
@@ -252,7 +254,8 @@ final class DynamicConfigWatcher {
     ClusterDelta delta = new ClusterDelta();
     for (String user : deleted) {
       log.info(
-          "Removing the quotas and SCRAM credentials of a user whose znode no longer exists user={}",
+          "Removing the quotas and SCRAM credentials of a user whose znode no longer exists"
+              + " user={}",
           ConfigEntityNameSanitizer.sanitize(user));
       delta.putUserConfig(user, Map.of());
     }

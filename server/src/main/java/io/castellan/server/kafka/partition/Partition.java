@@ -165,7 +165,8 @@ public final class Partition {
     partitionLog = newLog;
     previous.replacedBy(newLog);
     delayedFetches.parkedFollowers().onIsrChanged(isrManager);
-    delayedFetches.wakeAll(); // delayed fetches must read from the new log
+    // Wake the delayed fetches so that they read from the new log.
+    delayedFetches.wakeAll();
     return previous;
   }
 
@@ -211,7 +212,10 @@ public final class Partition {
     return configured;
   }
 
-  /** Records that no controller has assigned this log. Returns true only the first time. */
+  /**
+   * Records that no controller has assigned this partition to the broker, although its log is on
+   * disk. Returns true only on the first call, so that the warning is logged once.
+   */
   boolean markUnassigned() {
     boolean first = !markedUnassigned;
     markedUnassigned = true;
@@ -250,7 +254,8 @@ public final class Partition {
    * the current one.
    */
   void applyLeaderAndIsr(LeaderAndIsrState partitionState, TopicConfig config) {
-    commitAppends(); // staged appends complete under the role that accepted them
+    // Write the buffered appends first, so that they complete before the partition's role changes.
+    commitAppends();
     onConfig(config);
     PartitionRole newRole = PartitionRole.of(partitionState, brokerId);
     if (newRole.isLeader()) {
@@ -262,7 +267,7 @@ public final class Partition {
       failDelayedOperations(ErrorCode.NOT_LEADER_OR_FOLLOWER);
       makeFollower(partitionState);
     }
-    // Delayed fetches from the old leader epoch must see the new one.
+    // Wake the fetches that were delayed in the old leader epoch, so that they see the new epoch.
     delayedFetches.wakeAll();
   }
 
@@ -351,10 +356,10 @@ public final class Partition {
   }
 
   /**
-   * Runs one replication step and returns the fetcher's next action.
+   * Runs one step of follower replication and returns the replica fetcher's next action.
    *
-   * @param follower the replicator that the step belongs to; one from an earlier leader epoch is
-   *     told to stop
+   * @param follower the replicator that the step belongs to; if it is from an earlier leader epoch,
+   *     the action is to stop fetching
    */
   ReplicaFetcherAction runFollowerStep(
       FollowerPartitionReplicator follower,
@@ -401,8 +406,8 @@ public final class Partition {
   }
 
   /**
-   * Validates and stages an append. {@link #commitAppends} writes and acknowledges it with the
-   * others.
+   * Validates an append and buffers it. {@link #commitAppends} later writes and acknowledges all
+   * buffered appends together.
    */
   void onAppend(PartitionAppendRequest append) {
     lane.assertOwner();
@@ -448,9 +453,10 @@ public final class Partition {
   }
 
   /**
-   * Returns the staged appends that a retriable failure rolled back, and acknowledges the rest. A
-   * roll writes the staged appends before it can fail to create the next segment, and rejecting
-   * those would cause duplicates on retry.
+   * After a retriable storage failure, returns the buffered appends that were rolled back and
+   * acknowledges those that were written. A segment roll writes the buffered appends before it
+   * creates the next segment, so some may be in the log already. Rejecting those would cause
+   * duplicates when the producer retries.
    */
   private List<StagedPartitionAppends.Entry> takeUnwrittenAppends() {
     List<StagedPartitionAppends.Entry> unwritten = staged.takeFrom(partitionLog.logEndOffset());
@@ -484,7 +490,9 @@ public final class Partition {
     try {
       partitionLog.commit(lane.clock().wallClockMs());
     } catch (StorageException e) {
-      highWatermarkUpdatePending = false; // the next follower fetch schedules the update again
+      // The pending high watermark update can be dropped, because the next follower fetch schedules
+      // it again.
+      highWatermarkUpdatePending = false;
       fail(staged.takeAll(), onFailure(e));
       return;
     }
@@ -539,8 +547,8 @@ public final class Partition {
       repairQueued = true;
       lane.executeOnLaneThread(
           () -> {
-            // A failure here does not schedule another repair; the next read or periodic check
-            // does.
+            // If the repair itself fails, no new repair is scheduled here; the next read or
+            // periodic check schedules one.
             runMaintenance(PartitionLog::repair);
             repairQueued = false;
           });
@@ -603,8 +611,8 @@ public final class Partition {
             : manager.highWatermark(partitionLog.highWatermark(), end, effectiveMinIsr);
     if (newHighWatermark > partitionLog.highWatermark()) {
       partitionLog.updateHighWatermark(newHighWatermark);
-      // Count all appended bytes, although only some may be readable. A fetch that is woken too
-      // early reads again and keeps waiting.
+      // Count all appended bytes as readable, although the high watermark may cover only some of
+      // them. A delayed fetch that is woken too early reads again and keeps waiting.
       readableBytes = appendedBytes;
     }
     ErrorCode outcome =
@@ -648,7 +656,9 @@ public final class Partition {
     if (role.isLeader() || role.isFollower()) {
       delayedFetches.add(fetch, watch);
     } else {
-      fetch.wake(); // the role was lost after the read, so nothing else would wake the fetch
+      // This broker stopped being leader or follower after the fetch read the log, so no later
+      // event would wake the fetch.
+      fetch.wake();
     }
   }
 
@@ -664,12 +674,13 @@ public final class Partition {
     if (isOffline() || partitionLog.isClosed()) {
       return;
     }
-    // Commit first. Otherwise a write failure inside the task would not be reported to the waiting
-    // producers.
+    // Write the buffered appends first. If the maintenance task wrote them and failed, the waiting
+    // producers would not receive the error.
     commitAppends();
     try {
       work.accept(partitionLog);
-      // Notify the parked followers, because the task may have changed the log start offset.
+      // Notify the caught-up followers, because the maintenance task may have changed the log start
+      // offset.
       delayedFetches.parkedFollowers().onLogChanged(view(), isrManager);
     } catch (StorageException e) {
       onFailure(e);

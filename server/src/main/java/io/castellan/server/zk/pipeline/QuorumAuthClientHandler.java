@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * close as a failure.
  */
 final class QuorumAuthClientHandler extends ChannelDuplexHandler {
-  /** The first four bytes of an election hello from this server. */
+  /**
+   * The first four bytes of the initial message that this server sends on a leader election
+   * connection.
+   */
   private static final int HELLO = -1;
 
   private record PendingWrite(Object message, ChannelPromise promise) {}

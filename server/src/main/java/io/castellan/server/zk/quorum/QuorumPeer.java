@@ -170,7 +170,8 @@ public final class QuorumPeer
   }
 
   /**
-   * Registers a listener that receives this server's line in each new config, on the ensemble lane.
+   * Registers a listener that receives this server's {@code server.N} line from each new config, on
+   * the ensemble lane.
    */
   public void onLocalServerLine(Consumer<ServerLine> listener) {
     quorumConfig.onLocalServerLine(listener);
@@ -267,7 +268,9 @@ public final class QuorumPeer
   /** Leaves the ensemble. On return, this peer runs no further work on the ensemble lane. */
   @Override
   public void close() {
-    if (!lane.isTerminated()) { // a lane that never started also counts as terminated
+    if (!lane.isTerminated()) {
+      // isTerminated() is also true for a lane that never started, so this does not wait on such a
+      // lane.
       CompletableFuture<Boolean> stopped = new CompletableFuture<>();
       lane.execute(
           () -> {

@@ -226,7 +226,8 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
         "a reconfig designated server " + leader + " as the leader",
         () -> electionDriver.designateLeader(leader));
     if (leader == config.serverId()) {
-      // learners may connect before this server is ready to lead
+      // Learners may connect before this server is ready to lead, so keep their connections
+      // waiting.
       connections.setAcceptMode(ZabConnectionManager.AcceptMode.HOLDING);
     }
   }
@@ -292,7 +293,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     List<ZabAction> finalActions = role.onRoleEnded();
     pipeline.setRole(new ZabLookingRole());
     pipeline.execute(finalActions);
-    // The fsync is queued behind any actions that the old role still has pending.
+    // Fsync the transaction log after any Zab actions that the previous role still has pending.
     pipeline.execute(List.of(new ZabAction.Fsync()));
     pipeline.afterPendingActions(
         () -> {

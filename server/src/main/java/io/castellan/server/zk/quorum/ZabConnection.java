@@ -56,8 +56,8 @@ final class ZabConnection extends ByteToMessageDecoder {
   private static final int COALESCE_BUFFER_BYTES = 64 * 1024;
 
   /**
-   * The limit on data queued for a learner whose sync, which may take hours, is in progress: one
-   * eighth of the direct memory.
+   * The maximum bytes of proposals queued for a learner while it is still syncing, which may take
+   * hours. It is one eighth of the JVM's direct memory limit.
    */
   static final long MAX_QUEUED_BYTES = PlatformDependent.maxDirectMemory() / 8;
 
@@ -193,7 +193,8 @@ final class ZabConnection extends ByteToMessageDecoder {
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (rejected) {
-      in.skipBytes(in.readableBytes()); // the rejection was already logged
+      // The connection has been rejected and the reason logged, so discard further input silently.
+      in.skipBytes(in.readableBytes());
       return;
     }
     SnapSyncStreamDecoder decoder = snapshotDecoder;

@@ -261,7 +261,8 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
 
   void closeAll() {
     connector.cancel();
-    // the held proposals are logged locally, so the learners should get them too
+    // Proposals that were delayed for batching are in this server's log, so send them to the
+    // learners before disconnecting.
     flush(true);
     acceptsObservers = false;
     List.copyOf(learners.keySet()).forEach(this::close);
@@ -298,7 +299,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
       }
       connection.onReceived(message);
       if (!learners.containsKey(id)) {
-        return; // the learner was already dropped
+        return; // This learner's connection has already been closed.
       }
       switch (acceptModeFor(connection)) {
         case ACCEPTING -> peer.onMessage(id, message);
@@ -309,8 +310,8 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   /**
-   * Holds a learner's first packet. A real learner then waits for LEADERINFO, so a second packet
-   * closes the connection instead of consuming memory.
+   * Buffers a learner's first packet until this server's election ends. A well-behaved learner then
+   * waits for LEADERINFO, so a second packet closes the connection instead of being buffered.
    */
   private void hold(ZabConnection connection, ZabMessage message) {
     if (heldLearnerInfo.putIfAbsent(connection.id(), message) != null) {

@@ -236,7 +236,7 @@ public final class ZabLeaderRole implements ZabRole {
     }
   }
 
-  // Connection loss, timeouts and leaving the role.
+  // The following methods handle connection loss, timeouts and leaving the leader role.
 
   @Override
   public List<ZabAction> onClosed(long connection) {

@@ -29,14 +29,15 @@ import org.junit.jupiter.api.Test;
 /** Tests a broker whose ZooKeeper was restored from a backup, or denies it access to a znode. */
 class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   @Test
-  void appliesConfigChangeWhoseNotificationReusesSequenceNumberAfterRestore() throws Exception {
+  void appliesConfigChangeAfterZooKeeperRestoreResetsNotificationSequence() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "2"));
     awaitImage(broker, image -> image.brokerConfig("3").containsValue("2"));
     long epoch = broker.controllerClient().brokerEpoch();
 
     resetSequence(ConfigChangeNotificationZnode.PARENT, ConfigChangeNotificationZnode.PREFIX);
-    // The broker registers again only after it has reloaded the configs.
+    // Wait for a new broker epoch: the broker registers again only after it has reloaded the
+    // configs.
     awaitCondition(() -> broker.controllerClient().brokerEpoch() != epoch);
 
     setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "4"));
@@ -44,14 +45,15 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void loadsDelegationTokenWhoseNotificationReusesSequenceNumberAfterRestore() throws Exception {
+  void loadsDelegationTokenAfterZooKeeperRestoreResetsNotificationSequence() throws Exception {
     ZkDelegationTokenStore store = joinedBroker("").zkStores().tokenStore();
     store.loadAndWatch().get(10, TimeUnit.SECONDS);
     writeToken("before");
     createSequential(DelegationTokenZnode.CHANGE_PREFIX, "before");
     awaitCondition(() -> store.tokens().containsKey("before"));
 
-    // This token has no notification, so it appears only with the reload.
+    // No change notification is written for this token, so the broker sees it only when it reloads
+    // all tokens after the session expiry.
     writeToken("restored");
     resetSequence(DelegationTokenZnode.CHANGES, DelegationTokenZnode.CHANGE_PREFIX);
     awaitCondition(() -> store.tokens().containsKey("restored"));
@@ -162,7 +164,8 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
     while (!condition.getAsBoolean()) {
       assertTrue(System.nanoTime() < deadline, "timed out");
-      exists("/"); // A round trip avoids busy spinning.
+      // Make a round trip to ZooKeeper so that this polling loop does not spin.
+      exists("/");
     }
   }
 }

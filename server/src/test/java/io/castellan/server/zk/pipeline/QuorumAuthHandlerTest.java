@@ -108,7 +108,7 @@ class QuorumAuthHandlerTest {
   }
 
   @Test
-  void forwardsHelloWhenPeerClosesWithoutAuthenticating() {
+  void passesOnInitialElectionMessageWhenPeerClosesWithoutAuthenticating() {
     EmbeddedChannel optional = newServerChannel(false);
     optional.writeInbound(bytes(HELLO));
     optional.finish();

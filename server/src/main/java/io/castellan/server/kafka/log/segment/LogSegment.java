@@ -3,9 +3,6 @@ package io.castellan.server.kafka.log.segment;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
-import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -23,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * indexes.
  *
  * <p>Owned by the partition's lane, which alone appends, truncates and renames. Any thread may read
- * the range that a {@link LogView} exposes, between {@link #retain} and {@link #release}. The log
+ * the range that a {@code LogView} exposes, between {@link #retain} and {@link #release}. The log
  * holds one reference itself, and the last release closes the files. Deleting or renaming does not
  * wait for readers, because an open file outlives its name.
  *
@@ -142,7 +139,7 @@ public final class LogSegment {
    * Loads and sanity-checks the indexes.
    *
    * @param endOffset an exclusive upper bound on the segment's offsets
-   * @return false if an index is missing or corrupt, so that {@link PartitionLogRecovery} must
+   * @return false if an index is missing or corrupt, so that {@code PartitionLogRecovery} must
    *     rebuild them
    */
   public boolean loadIndexes(long endOffset) {

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.log.segment;
 
-import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.storage.StorageException;
 
 /**
@@ -49,7 +48,7 @@ public final class PostRecoverySegmentCrcCheck {
     return verifiedPosition >= endPosition;
   }
 
-  /** Returns whether a damaged batch was found, which {@link PartitionLog#repair} removes. */
+  /** Returns whether a damaged batch was found, which {@code PartitionLog.repair} removes. */
   public boolean isDamaged() {
     return damaged;
   }

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.log.segment;
 
-import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

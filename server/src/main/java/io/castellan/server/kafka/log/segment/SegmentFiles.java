@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.log.segment;
 
-import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,7 +81,7 @@ public final class SegmentFiles {
   }
 
   /**
-   * Deletes the files of a segment whose creation failed. {@link PartitionLogRecovery} removes any
+   * Deletes the files of a segment whose creation failed. {@code PartitionLogRecovery} removes any
    * that remain.
    *
    * @param cause the original failure, to which deletion errors are added as suppressed exceptions

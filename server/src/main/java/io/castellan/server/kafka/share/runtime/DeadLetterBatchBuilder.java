@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadLetterBatchBuilder {
   /**
-   * The size of one log read, and the limit on copied keys and values after which the rest is left
-   * for the next batch.
+   * The maximum size of one log read. It also limits the keys and values copied into one
+   * dead-letter batch; the remaining records go into the next batch.
    */
   private static final int MAX_READ_BYTES = 1024 * 1024;
 
@@ -108,8 +108,8 @@ final class DeadLetterBatchBuilder {
   }
 
   /**
-   * Reads one source batch. Returns the first offset left for the next call, or -1 if none was
-   * left.
+   * Copies the keys and values of one source batch. Returns the offset of the first record that was
+   * not copied because the size limit was reached, or -1 if the limit was not reached.
    */
   private long read(RecordBatch batch, long first) throws InvalidRecordException {
     int maxRecordBytes = Expansion.maxForRequest(batch.sizeInBytes());

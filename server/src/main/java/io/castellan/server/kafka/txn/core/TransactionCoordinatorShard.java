@@ -49,7 +49,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     return new TransactionalIdCoordinatorState(id, waiters, useV1Records);
   }
 
-  // ---- requests ----
+  // ---- request handling ----
 
   /** Handles an InitProducerId request. */
   public void initProducerId(
@@ -205,7 +205,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     }
   }
 
-  // ---- loading ----
+  // ---- loading state from the log ----
 
   @Override
   public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
@@ -220,8 +220,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns true: loading waits for the ISR. Otherwise markers could be written for an outcome that
-   * the next coordinator decides differently.
+   * Returns true, so that loading finishes only once the whole ISR has the loaded records.
+   * Otherwise markers could be written for a commit or abort that the next coordinator decides
+   * differently.
    */
   @Override
   public boolean waitsForReplicas() {
@@ -229,9 +230,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns false: after a reload, a marker that was still in flight could end the next
-   * transaction. Timeouts of transactions started on this shard are unaffected by clock jumps
-   * anyway.
+   * Returns false, so that the shard is not reloaded when the wall clock jumps. After a reload, a
+   * marker that was still in flight could end the producer's next transaction. Clock jumps do not
+   * affect the timeouts of transactions started on this shard anyway.
    */
   @Override
   public boolean reloadsOnClockJump() {
@@ -252,8 +253,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Schedules the expiration checks. No coordinator writes transactionally to this topic, but a
-   * client with write access can; its records have been replayed like any others.
+   * Schedules the expiration checks after a transaction commits in the transaction state topic
+   * itself. No coordinator writes transactionally to this topic. A client with write access can,
+   * and its records have already been replayed like any others.
    */
   @Override
   public void onTransactionCommitted(long nowMs) {
@@ -262,7 +264,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onUnloaded(long nowMs, CoordinatorEffects out) {
-    // requests that wait for an append are completed when that append fails
+    // Requests that are waiting for a log append need no response here; they are completed when
+    // that append fails.
     entries.clear();
     waiters.onUnloaded(out);
   }

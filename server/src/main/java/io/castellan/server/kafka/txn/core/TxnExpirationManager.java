@@ -14,8 +14,8 @@ final class TxnExpirationManager {
   private static final Logger log = LoggerFactory.getLogger(TxnExpirationManager.class);
 
   /**
-   * The limit on the total length of the transactional ids in one batch of tombstones, because ids
-   * may be long. It gives about Apache Kafka's batch size.
+   * The limit on the total length of the transactional ids in one batch of tombstones, which is
+   * needed because ids may be long. The resulting batches are about as large as Apache Kafka's.
    */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 

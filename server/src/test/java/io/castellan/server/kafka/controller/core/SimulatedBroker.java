@@ -46,7 +46,10 @@ final class SimulatedBroker {
    */
   private final boolean legacy;
 
-  /** Set after a power loss, until a controller has acted on it. */
+  /**
+   * Whether this broker may have lost records in a power failure. Cleared once a controller has
+   * acted on the loss.
+   */
   private boolean possibleDataLoss;
 
   /** Whether a controller has seen the possible-data-loss flag during this incarnation. */
@@ -269,8 +272,8 @@ final class SimulatedBroker {
   private ErrorCode applyLeaderAndIsr(LeaderAndIsrUpdate update) {
     SimulatedPartitionReplica replica = replicas.get(update.topicPartition());
     if (replica == null || !replica.topicId.equals(update.topicId())) {
-      // The new replica also replaces the log of an earlier topic with this name that was
-      // reassigned while the broker was down.
+      // If this broker still has the log of an earlier topic with the same name, the new replica
+      // replaces it. Such a log remains when a replica was reassigned while the broker was down.
       replica = new SimulatedPartitionReplica(id, update.topicId());
       replicas.put(update.topicPartition(), replica);
     }
@@ -378,7 +381,8 @@ final class SimulatedBroker {
             replica.log.logEndOffset(),
             SimulatedPartitionReplica.MIN_ISR,
             now()));
-    // Any replica of a topic marked for deletion may already be gone.
+    // Skip the check of committed records for a topic that is marked for deletion, because any of
+    // its replicas may already be deleted.
     boolean markedForDeletion = zooKeeper.deleteRequests.contains(partition.topic());
     for (long offset = previousHighWatermark;
         offset < replica.log.highWatermark() && !markedForDeletion;
@@ -464,7 +468,7 @@ final class SimulatedBroker {
       int attempt,
       IsrChangeResult result) {
     if (scheduler.chance(5)) {
-      return; // The response is lost.
+      return; // Simulate the loss of the controller's response.
     }
     int expectedIncarnation = incarnation();
     scheduler.schedule(
@@ -485,8 +489,8 @@ final class SimulatedBroker {
                 state.leaderEpoch(), state.isr(), result.partitionEpoch());
           } else if (result.error() == ErrorCode.INELIGIBLE_REPLICA
               && !replica.isrTracker.onRejected(change, now())) {
-            // Incrementing the attempt cancels its timeout. The rejection is not conclusive, so
-            // retry.
+            // This rejection does not prove that the ISR change was never applied, so retry the
+            // request. Incrementing the attempt counter cancels the timeout of the current attempt.
             replica.isrChangeAttempts++;
             scheduler.schedule(
                 RETRY_MS, RETRY_MS, () -> retryIsrChange(partition, replica, change));

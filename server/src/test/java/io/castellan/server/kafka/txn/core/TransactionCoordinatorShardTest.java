@@ -151,7 +151,7 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
-  void reservesMaximumEpochForFencing() {
+  void maximumProducerEpochIsReservedForFencingAndNeverGivenToProducer() {
     store(TransactionMetadata.empty("x", 9, (short) 32_766, 3_000, nowMs));
     assertEquals(ErrorCode.NONE, addPartition(9, 32_766));
     advanceTime(5_000);
@@ -242,7 +242,7 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
-  void fencedProducerNeverReceivesSuccessorEpoch() {
+  void fencedProducerRetryingEndTxnNeverReceivesNewProducersEpoch() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
     advanceTime(5_000);
