@@ -57,6 +57,14 @@ final class DynamicConfigWatcher {
   private long lastSequence = -1;
 
   /**
+   * True during a full load. The load publishes everything at its end, so notifications wait until
+   * then; otherwise a value that the load read earlier would overwrite a newer one.
+   */
+  private boolean loading;
+
+  private boolean notifiedDuringLoad;
+
+  /**
    * Creates the watcher.
    *
    * @param image supplies the cluster image, including all changes published so far
@@ -89,6 +97,7 @@ final class DynamicConfigWatcher {
     groupAndMetricsConfigs.start();
     features.refresh();
     seenCtimeMs.clear();
+    loading = true;
     reader.childNames(
         ConfigChangeNotificationZnode.PARENT,
         names -> {
@@ -108,7 +117,11 @@ final class DynamicConfigWatcher {
     if (path.equals(FeatureZnode.PATH)) {
       features.refresh();
     } else if (path.equals(ConfigChangeNotificationZnode.PARENT)) {
-      onNotifications();
+      if (loading) {
+        notifiedDuringLoad = true;
+      } else {
+        onNotifications();
+      }
     } else {
       return groupAndMetricsConfigs.onEvent(path);
     }
@@ -226,8 +239,17 @@ final class DynamicConfigWatcher {
                                 delta,
                                 () -> {
                                   publish.accept(delta);
+                                  onLoaded();
                                   done.run();
                                 }))));
+  }
+
+  private void onLoaded() {
+    loading = false;
+    if (notifiedDuringLoad) {
+      notifiedDuringLoad = false;
+      onNotifications();
+    }
   }
 
   private void readUsers(ClusterDelta delta, Runnable done) {

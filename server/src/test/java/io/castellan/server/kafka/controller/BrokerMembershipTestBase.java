@@ -38,9 +38,11 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -279,6 +281,7 @@ public abstract class BrokerMembershipTestBase {
     public final BlockingQueue<String> stopped = new LinkedBlockingQueue<>();
     private final Map<TopicPartition, Integer> epochs = new ConcurrentHashMap<>();
     private volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
+    private final BlockingQueue<Runnable> onTopicConfig = new LinkedBlockingQueue<>();
     public volatile String lastConfig = "";
 
     public LeaderAndIsrState nextLeaderAndIsr() throws InterruptedException {
@@ -324,6 +327,15 @@ public abstract class BrokerMembershipTestBase {
     @Override
     public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
       lastConfig = topic + " " + topicConfig;
+      Runnable action = onTopicConfig.poll();
+      if (action != null) {
+        action.run();
+      }
+    }
+
+    /** Runs an action on the controller lane when the next topic config is applied. */
+    public void onNextTopicConfig(Callable<?> action) {
+      onTopicConfig.add(new FutureTask<>(action));
     }
   }
 

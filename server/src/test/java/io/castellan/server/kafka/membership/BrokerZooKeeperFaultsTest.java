@@ -114,6 +114,31 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
+  void keepsConfigChangeThatArrivesDuringReload() throws Exception {
+    BrokerLifecycle broker = joinedBroker("");
+    assertEquals(
+        ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(BROKER)))));
+    setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "2"));
+    awaitImage(broker, image -> image.brokerConfig("3").containsValue("2"));
+    long epoch = broker.controllerClient().brokerEpoch();
+
+    // The reload reads broker configs before topic configs, so it has the old value by now.
+    stateChangeApplier.onNextTopicConfig(
+        () -> {
+          put("/config/brokers/3", "{\"version\":1,\"config\":{\"log.cleaner.threads\":\"4\"}}");
+          createSequential(
+              ConfigChangeNotificationZnode.PREFIX,
+              new String(
+                  ConfigChangeNotificationZnode.encode("brokers/3"), StandardCharsets.UTF_8));
+          return null;
+        });
+    zookeeper.expireAllExcept(toolClient.sessionId());
+    awaitCondition(() -> broker.controllerClient().brokerEpoch() != epoch);
+
+    awaitImage(broker, image -> image.brokerConfig("3").containsValue("4"));
+  }
+
+  @Test
   void electsControllerWhenFeatureZnodeIsUnreadable() throws Exception {
     createUnreadable(FeatureZnode.PATH);
 

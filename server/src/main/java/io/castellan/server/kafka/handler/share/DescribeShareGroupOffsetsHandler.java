@@ -148,10 +148,8 @@ public final class DescribeShareGroupOffsetsHandler
       int resultIndex = i;
       RequestedPartition entry = requested.get(i);
       if (entry.topicId.isZero()) {
-        ErrorCode error =
-            entry.authorized
-                ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-                : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+        // As in Apache Kafka, an unknown topic has no start offset but is not an error.
+        ErrorCode error = entry.authorized ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
         outcomes.set(resultIndex, encode(entry, error, SharePartitionStateSummary.NONE, -1));
         continue;
       }
