@@ -10,14 +10,14 @@ import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.membership.MisparsedZkChrootDetector;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.storage.BundledNativeLibraryLoader;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZooKeeperServer;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -56,7 +56,7 @@ public final class Node implements AutoCloseable {
    */
   private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
 
-  private final ResourceStack resources = new ResourceStack();
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final StartupSummary summary = new StartupSummary();
   private @Nullable ZooKeeperServer zooKeeperServer;
   private @Nullable BrokerSupervisor brokerSupervisor;
@@ -178,15 +178,17 @@ public final class Node implements AutoCloseable {
    * Returns how the broker connects to ZooKeeper: in process if zookeeper.connect names only the
    * server in this process, otherwise over TCP. The same client is used for both.
    */
-  private ZkEndpoints zkServers(NettyTransport transport, ZooKeeperConnect connect) {
+  private ZkServerAddressesAndTransport zkServers(
+      NettyTransport transport, ZooKeeperConnect connect) {
     List<HostPort> servers = connect.servers();
     ZooKeeperServer localServer = zooKeeperServer;
     if (localServer != null
         && servers.size() == 1
         && isLocalServer(servers.get(0), localServer.address())) {
-      return ZkEndpoints.inProcess(localServer.localEventLoops(), localServer.localAddress());
+      return ZkServerAddressesAndTransport.inProcess(
+          localServer.localEventLoops(), localServer.localAddress());
     }
-    return ZkEndpoints.tcp(
+    return ZkServerAddressesAndTransport.tcp(
         transport.withSecurity(
             connect.tls() == null
                 ? ChannelSecurityInitializer.NONE

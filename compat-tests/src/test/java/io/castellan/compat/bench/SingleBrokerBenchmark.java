@@ -92,7 +92,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
         "resident memory with 1,000 idle connections, MiB",
         0.3,
         target -> {
-          try (IdleKafkaConnectionHolder idle = new IdleKafkaConnectionHolder(target)) {
+          try (IdleConnectionLoadGenerator idle = new IdleConnectionLoadGenerator(target)) {
             idle.open(1_000);
             double withThousand = target.residentMib();
             idle.open(MORE_CONNECTIONS);

@@ -20,9 +20,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one tool inside the {@link CliToolJvmMain} with the lifecycle of a separate JVM. The tool
- * ends when its last non-daemon thread ends or a thread calls exit, and its shutdown hooks then
- * run.
+ * Runs one tool inside the {@link ApacheToolWorkerMain} with the lifecycle of a separate JVM. The
+ * tool ends when its last non-daemon thread ends or a thread calls exit, and its shutdown hooks
+ * then run.
  *
  * <p>A tool's threads are identified by their thread group. Its class loader's parent is the
  * platform class loader, so the harness is not visible to it.

@@ -10,10 +10,10 @@
  * io.castellan.compat.harness.CastellanProcessLauncher}).
  *
  * <p>Tool runs are numerous and dominated by JVM startup. One JVM per release ({@link
- * io.castellan.compat.harness.CliToolJvmMain}) therefore runs them sequentially, each with its own
- * class loader, standard streams, exit status, shutdown hooks and system properties. This requires
- * a security manager that only intercepts {@code System.exit}, and a simulated exit that never
- * returns to its caller.
+ * io.castellan.compat.harness.ApacheToolWorkerMain}) therefore runs them sequentially, each with
+ * its own class loader, standard streams, exit status, shutdown hooks and system properties. This
+ * requires a security manager that only intercepts {@code System.exit}, and a simulated exit that
+ * never returns to its caller.
  *
  * <p>Rejected alternatives: resolving POMs in every build (slower, not reproducible, and one parent
  * POM is missing from some mirrors); declaring the jars as test dependencies (many releases on one

@@ -43,7 +43,7 @@ class AdminToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2", "KAFKA_4_4_0"})
   void configsToolOutputMatchesApacheKafka(ApacheRelease release) {
     Path files = WORKSPACE.directory("files");
-    compare(release, recorder -> ConfigsCliScenario.run(recorder, files));
+    compare(release, recorder -> ConfigsCliTestScript.run(recorder, files));
   }
 
   /**
@@ -54,7 +54,8 @@ class AdminToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void consumerGroupsToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
-        release, recorder -> ConsumerGroupsCliScenario.run(recorder, WORKSPACE.directory("files")));
+        release,
+        recorder -> ConsumerGroupsCliTestScript.run(recorder, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
@@ -68,15 +69,14 @@ class AdminToolsParityTest {
       })
   void consumerGroupsToolOfOldReleasesMatchesApacheKafka(ApacheRelease release) {
     compare(
-        release,
-        recorder -> LegacyConsumerGroupsCliScenario.run(recorder, WORKSPACE.directory("files")));
+        release, recorder -> LegacyGroupsCliTestScript.run(recorder, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void deleteRecordsToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
-        release, recorder -> LogDirAdminCliScenario.run(recorder, WORKSPACE.directory("files"), 0));
+        release, recorder -> LogDirCliTestScript.run(recorder, WORKSPACE.directory("files"), 0));
   }
 
   private static void compare(ApacheRelease release, Consumer<KafkaCliTranscriptRecorder> script) {

@@ -42,7 +42,8 @@ class ApacheBrokersOnCastellanZkTest {
       ApacheRelease release, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
-        ApacheBrokerPair pair = new ApacheBrokerPair(release, directory, "127.0.0.1:" + port)) {
+        TwoApacheBrokerTestCluster pair =
+            new TwoApacheBrokerTestCluster(release, directory, "127.0.0.1:" + port)) {
       pair.start(0);
       pair.start(1);
       pair.awaitRegistered(0, 1);
@@ -56,7 +57,7 @@ class ApacheBrokersOnCastellanZkTest {
     }
   }
 
-  private static void createAlterAndDeleteTopics(ApacheBrokerPair pair) {
+  private static void createAlterAndDeleteTopics(TwoApacheBrokerTestCluster pair) {
     create(pair, "kept");
     create(pair, "gone");
     pair.runWithInput(0, ApacheCliTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
@@ -82,7 +83,7 @@ class ApacheBrokersOnCastellanZkTest {
     pair.awaitDeleted("/config/topics/gone");
   }
 
-  private static void verifyControllerFailover(ApacheBrokerPair pair) {
+  private static void verifyControllerFailover(TwoApacheBrokerTestCluster pair) {
     int killed = pair.controller();
     int other = 1 - killed;
     pair.broker(killed).kill();
@@ -99,7 +100,7 @@ class ApacheBrokersOnCastellanZkTest {
    * Pauses the controller and checks that it loses its session. A paused process keeps its
    * ZooKeeper connection open, so only the session timeout detects the pause.
    */
-  private static void verifyPausedControllerLosesSession(ApacheBrokerPair pair) {
+  private static void verifyPausedControllerLosesSession(TwoApacheBrokerTestCluster pair) {
     int paused = pair.controller();
     int other = 1 - paused;
     String session = pair.session(paused);
@@ -113,10 +114,12 @@ class ApacheBrokersOnCastellanZkTest {
       // broker pings every third of the timeout. It may expire late, because ZooKeeper checks for
       // expiry only once per tick.
       assertTrue(
-          elapsed.compareTo(ApacheBrokerPair.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3)) > 0,
+          elapsed.compareTo(TwoApacheBrokerTestCluster.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3))
+              > 0,
           elapsed::toString);
       assertTrue(
-          elapsed.compareTo(ApacheBrokerPair.SESSION_TIMEOUT.plus(Duration.ofSeconds(14))) < 0,
+          elapsed.compareTo(TwoApacheBrokerTestCluster.SESSION_TIMEOUT.plus(Duration.ofSeconds(14)))
+              < 0,
           elapsed::toString);
       pair.awaitController(other);
     } finally {
@@ -128,7 +131,7 @@ class ApacheBrokersOnCastellanZkTest {
     assertEquals(other, pair.controller());
   }
 
-  private static void verifyRollingRestart(ApacheBrokerPair pair) {
+  private static void verifyRollingRestart(TwoApacheBrokerTestCluster pair) {
     for (int id : new int[] {0, 1}) {
       pair.broker(id).stop();
       pair.awaitRegistered(1 - id);
@@ -147,7 +150,7 @@ class ApacheBrokersOnCastellanZkTest {
     assertEquals(List.of("kept"), topics.lines().filter(topic -> !topic.startsWith("__")).toList());
   }
 
-  private static void create(ApacheBrokerPair pair, String topic) {
+  private static void create(TwoApacheBrokerTestCluster pair, String topic) {
     pair.run(
         0,
         ApacheCliTool.TOPICS,

@@ -45,7 +45,7 @@ class BrokerAndZkFailoverTest {
 
   @ParameterizedTest
   @EnumSource
-  void losesNoAcknowledgedRecords(ZkAndBrokerImplementationChoice layout, @TempDir Path directory) {
+  void losesNoAcknowledgedRecords(ZkAndBrokerUnderTest layout, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       layout.start(ensemble, ensemble.ids());
       String connect =

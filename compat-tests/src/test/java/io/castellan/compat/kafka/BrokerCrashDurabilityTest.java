@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.PrintRecordValuesByPrefix;
+import io.castellan.compat.client.PrintRecordsMatchingValuePrefix;
 import io.castellan.compat.client.ProduceUntilKilled;
 import io.castellan.compat.client.RecreateTopicUntilKilled;
 import io.castellan.compat.harness.ApacheCliTool;
@@ -144,7 +144,7 @@ class BrokerCrashDurabilityTest {
     try (ZkAndBrokerProcesses servers = ZkAndBrokerProcesses.castellan(directory, List.of())) {
       CliToolResult run =
           client.run(
-              PrintRecordValuesByPrefix.class.getName(),
+              PrintRecordsMatchingValuePrefix.class.getName(),
               List.of(servers.bootstrap(), TOPIC, valuePrefix(round)),
               List.of(),
               false);

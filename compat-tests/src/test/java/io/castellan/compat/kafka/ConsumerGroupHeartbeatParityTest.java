@@ -8,7 +8,7 @@ import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempWorkspace;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
-import io.castellan.compat.kafka.ConsumerHeartbeatRecorder.Member;
+import io.castellan.compat.kafka.ConsumerHeartbeatTranscriptClient.Member;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
@@ -54,7 +54,8 @@ class ConsumerGroupHeartbeatParityTest {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       Uuid topic = createTopic(connection, "t", 4);
       Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(connection));
-      ConsumerHeartbeatRecorder recorder = new ConsumerHeartbeatRecorder(connection);
+      ConsumerHeartbeatTranscriptClient recorder =
+          new ConsumerHeartbeatTranscriptClient(connection);
       List.of("none", "f", "f2", "g", "s", "o").forEach(recorder::awaitCoordinator);
       invalidRequests(recorder, topic);
       twoMembers(recorder, topic);
@@ -99,7 +100,7 @@ class ConsumerGroupHeartbeatParityTest {
     return found != null && found.coordinators().get(0).errorCode() == 0;
   }
 
-  private static void invalidRequests(ConsumerHeartbeatRecorder recorder, Uuid topic) {
+  private static void invalidRequests(ConsumerHeartbeatTranscriptClient recorder, Uuid topic) {
     List<String> topics = List.of("t");
     recorder.heartbeat("an unknown group", Member.of("none", "m", 3));
     recorder.heartbeat("leaving an unknown group", Member.of("none", "m", -1));
@@ -122,7 +123,7 @@ class ConsumerGroupHeartbeatParityTest {
     recorder.heartbeat("an unknown topic", Member.of("f2", "m", 0).subscribedTo(List.of("x")));
   }
 
-  private static void twoMembers(ConsumerHeartbeatRecorder recorder, Uuid topic) {
+  private static void twoMembers(ConsumerHeartbeatTranscriptClient recorder, Uuid topic) {
     List<String> topics = List.of("t");
     recorder.heartbeat("the first member joins", Member.of("g", "a", 0).subscribedTo(topics));
     recorder.heartbeat("a minimal heartbeat", Member.of("g", "a", 2));
@@ -153,7 +154,7 @@ class ConsumerGroupHeartbeatParityTest {
     recorder.heartbeat("the second member leaves", Member.of("g", "b", -1));
   }
 
-  private static void staticMembers(ConsumerHeartbeatRecorder recorder) {
+  private static void staticMembers(ConsumerHeartbeatTranscriptClient recorder) {
     List<String> topics = List.of("t");
     recorder.heartbeat(
         "a static member", Member.of("s", "a", 0).subscribedTo(topics).withInstanceId("i"));
@@ -172,7 +173,8 @@ class ConsumerGroupHeartbeatParityTest {
     recorder.heartbeat("an unknown instance", Member.of("s", "a", 2).withInstanceId("j"));
   }
 
-  private static void offsets(ConsumerHeartbeatRecorder recorder, RawKafkaConnection connection)
+  private static void offsets(
+      ConsumerHeartbeatTranscriptClient recorder, RawKafkaConnection connection)
       throws IOException {
     recorder.heartbeat("a member that commits", Member.of("o", "a", 0).subscribedTo(List.of("t")));
     for (int version : List.of(8, 9)) {
@@ -195,7 +197,7 @@ class ConsumerGroupHeartbeatParityTest {
    * epochs. Version 6 is the first that returns member epoch errors.
    */
   private static void transactionalOffsets(
-      ConsumerHeartbeatRecorder recorder, RawKafkaConnection connection, Uuid topic)
+      ConsumerHeartbeatTranscriptClient recorder, RawKafkaConnection connection, Uuid topic)
       throws IOException {
     Await.until("the transaction coordinator", TIMEOUT, () -> hasCoordinator(connection, 1));
     InitProducerId.Response[] producer = new InitProducerId.Response[1];

@@ -61,8 +61,8 @@ class CoordinatorFailoverCompatTest {
       for (int id = 0; id < layout.length(); id++) {
         brokers.put(id, start(cluster, layout, id));
       }
-      try (ExactlyOnceCopyFixture copy =
-          new ExactlyOnceCopyFixture(
+      try (ExactlyOnceTopicCopyVerifier copy =
+          new ExactlyOnceTopicCopyVerifier(
               TransactionalTopicCopierLauncher.of(ApacheRelease.KAFKA_3_9_2),
               cluster.bootstrap(),
               3,

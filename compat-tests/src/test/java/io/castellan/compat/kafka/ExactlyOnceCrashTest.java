@@ -135,8 +135,8 @@ class ExactlyOnceCrashTest {
           testClient.run(
               ApacheCliTool.FEATURES, bootstrap, "upgrade --feature transaction.version=2");
         }
-        try (ExactlyOnceCopyFixture copy =
-            new ExactlyOnceCopyFixture(
+        try (ExactlyOnceTopicCopyVerifier copy =
+            new ExactlyOnceTopicCopyVerifier(
                 launcher, bootstrap, 1, RECORDS, directory.resolve("clients"), CONSUMER_CONFIG)) {
           for (int faultIndex = 0; faultIndex < FAULT_COUNT; faultIndex++) {
             copy.awaitProgress(faultIndex + 1, FAULT_COUNT + 1);
@@ -176,7 +176,7 @@ class ExactlyOnceCrashTest {
         testClient.run(
             ApacheCliTool.TRANSACTIONS,
             bootstrap,
-            "describe --transactional-id " + ExactlyOnceCopyFixture.ID);
+            "describe --transactional-id " + ExactlyOnceTopicCopyVerifier.ID);
     List<List<String>> table =
         text.strip().lines().map(line -> List.of(line.strip().split("\\s+", -1))).toList();
     return Integer.parseInt(table.get(1).get(table.get(0).indexOf("ProducerEpoch")));

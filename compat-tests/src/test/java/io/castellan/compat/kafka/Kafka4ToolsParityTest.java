@@ -55,27 +55,26 @@ class Kafka4ToolsParityTest {
 
   @Test
   void shareAndStreamsGroupToolsMatchApacheKafka() {
-    compare(recorder -> Kafka4CliScenario.run(recorder, WORKSPACE.directory("files")));
+    compare(recorder -> Kafka4OnlyCliTestScript.run(recorder, WORKSPACE.directory("files")));
   }
 
   @Test
   void consumerGroupsToolMatchesApacheKafkaForKip848Groups() {
     compare(
         recorder ->
-            ConsumerGroupsCliScenario.run(
+            ConsumerGroupsCliTestScript.run(
                 recorder, WORKSPACE.directory("files"), "group.protocol=consumer"));
   }
 
   @Test
   void kafka39ClientMetricsToolMatchesApacheKafka() {
     KafkaCliTranscriptRecorder.compare(
-        ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4CliScenario::manageClientMetrics);
+        ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4OnlyCliTestScript::manageClientMetrics);
   }
 
   @Test
   void deleteRecordsToolMatchesApacheKafka() {
-    compare(
-        recorder -> LogDirAdminCliScenario.run(recorder, WORKSPACE.directory("files"), BROKER_ID));
+    compare(recorder -> LogDirCliTestScript.run(recorder, WORKSPACE.directory("files"), BROKER_ID));
   }
 
   private static void compare(Consumer<KafkaCliTranscriptRecorder> script) {

@@ -43,7 +43,7 @@ class KafkaClientVersionMatrixTest {
     servers = ZkAndBrokerProcesses.castellan(WORKSPACE.directory("castellan"), List.of());
     for (ApacheRelease release : ApacheRelease.kafkaClients()) {
       try (ApacheCliToolRunner tools = ApacheCliToolRunner.withTestClients(release)) {
-        new VersionedKafkaTools(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");
+        new KafkaReleaseCliRunner(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");
         write(tools);
       }
     }
@@ -74,7 +74,7 @@ class KafkaClientVersionMatrixTest {
     for (int i = 0; i < codecs.size(); i++) {
       List<String> part =
           consoleLines.subList(i * COUNT / codecs.size(), (i + 1) * COUNT / codecs.size());
-      new VersionedKafkaTools(tools, servers).produce(CONSOLE, codecs.get(i), part);
+      new KafkaReleaseCliRunner(tools, servers).produce(CONSOLE, codecs.get(i), part);
     }
   }
 
@@ -124,7 +124,7 @@ class KafkaClientVersionMatrixTest {
   private static List<String> readByConsole(ApacheCliToolRunner tools) {
     List<String> lines = new ArrayList<>();
     for (String codec : codecs(tools.release())) {
-      new VersionedKafkaTools(tools, servers)
+      new KafkaReleaseCliRunner(tools, servers)
           .consume("matrix-" + codec, countOf(codec), "old-" + codec)
           .forEach(line -> lines.add("matrix-" + codec + "|" + line.replace('\t', '|') + "|-|-"));
     }
@@ -164,7 +164,7 @@ class KafkaClientVersionMatrixTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafkaClients")
   void toolsOfEveryReleaseWork(ApacheRelease release) {
     try (ApacheCliToolRunner runner = ApacheCliToolRunner.withTestClients(release)) {
-      VersionedKafkaTools tools = new VersionedKafkaTools(runner, servers);
+      KafkaReleaseCliRunner tools = new KafkaReleaseCliRunner(runner, servers);
       List<ApacheRelease> writers = ApacheRelease.kafkaClients();
       List<String> consoleLines = new ArrayList<>();
       for (ApacheRelease writer : writers) {
@@ -188,7 +188,7 @@ class KafkaClientVersionMatrixTest {
   void kafka08ConsumerResumesFromOffsetsStoredInKafka() {
     try (ApacheCliToolRunner runner =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_8_2_2)) {
-      VersionedKafkaTools tools = new VersionedKafkaTools(runner, servers);
+      KafkaReleaseCliRunner tools = new KafkaReleaseCliRunner(runner, servers);
       List<String> read =
           new ArrayList<>(tools.consumeWithKafkaOffsetStorage(CONSOLE, 3, "kept-in-kafka", true));
       read.addAll(tools.consumeWithKafkaOffsetStorage(CONSOLE, 4, "kept-in-kafka", false));

@@ -157,7 +157,7 @@ class KafkaResponseFieldsParityTest {
       int lastFetch)
       throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
-      ProduceFetchScenarios scenarios = new ProduceFetchScenarios(connection);
+      ProduceFetchTestCases scenarios = new ProduceFetchTestCases(connection);
       for (int version = firstProduce; version <= lastProduce; version++) {
         scenarios.produce(version);
       }
@@ -173,8 +173,8 @@ class KafkaResponseFieldsParityTest {
       Map<ApiKey, ApiVersions.Response.ApiVersion> supported,
       boolean groupMaxSizeIsThree)
       throws IOException {
-    try (ClassicGroupScenarios scenarios =
-        new ClassicGroupScenarios(servers.kafkaPort(), groupMaxSizeIsThree)) {
+    try (ClassicGroupRequestTestCases scenarios =
+        new ClassicGroupRequestTestCases(servers.kafkaPort(), groupMaxSizeIsThree)) {
       for (int round = 0; round <= ROUNDS; round += CompatibilityMatrix.isFull() ? 1 : 5) {
         scenarios.runRound(round, nearestVersion(round, supported));
       }
@@ -186,7 +186,7 @@ class KafkaResponseFieldsParityTest {
       ZkAndBrokerProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
       throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
-      PartitionLogApiScenarios scenarios = new PartitionLogApiScenarios(connection);
+      PartitionLogRequestTestCases scenarios = new PartitionLogRequestTestCases(connection);
       forEachVersion(supported.get(ApiKey.LIST_OFFSETS), scenarios::listOffsets);
       forEachVersion(
           supported.get(ApiKey.OFFSET_FOR_LEADER_EPOCH), scenarios::offsetsForLeaderEpochs);
@@ -200,7 +200,7 @@ class KafkaResponseFieldsParityTest {
       ZkAndBrokerProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
       throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
-      DescribeConfigsScenarios scenarios = new DescribeConfigsScenarios(connection);
+      DescribeConfigsTestCases scenarios = new DescribeConfigsTestCases(connection);
       forEachVersion(supported.get(ApiKey.DESCRIBE_CONFIGS), scenarios::describe);
       return scenarios.transcript();
     }

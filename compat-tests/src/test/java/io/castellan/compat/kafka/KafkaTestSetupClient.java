@@ -2,7 +2,7 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.client.PrintRecordValuesByPrefix;
+import io.castellan.compat.client.PrintRecordsMatchingValuePrefix;
 import io.castellan.compat.client.ProduceToAllPartitions;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
@@ -51,7 +51,7 @@ final class KafkaTestSetupClient implements AutoCloseable {
 
   /** Returns the committed values of each partition in offset order. */
   Map<Integer, List<String>> values(String bootstrap, String topic) {
-    return run(PrintRecordValuesByPrefix.class, bootstrap, topic, "", "clerk")
+    return run(PrintRecordsMatchingValuePrefix.class, bootstrap, topic, "", "clerk")
         .lines()
         .filter(line -> !line.startsWith("committed "))
         .map(line -> line.split(" ", 3))

@@ -41,6 +41,6 @@ class KafkaToolsParityTest {
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
   void toolOutputMatchesApacheKafka(ApacheRelease release) {
-    KafkaCliTranscriptRecorder.compare(release, PAIRS, BasicKafkaCliScenario::run);
+    KafkaCliTranscriptRecorder.compare(release, PAIRS, BasicKafkaCliTestScript::run);
   }
 }

@@ -71,7 +71,7 @@ class LargeConsumerGroupParityTest {
           "a coordinator",
           TIMEOUT,
           () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(connection));
-      new ConsumerHeartbeatRecorder(connection).awaitCoordinator("crowd");
+      new ConsumerHeartbeatTranscriptClient(connection).awaitCoordinator("crowd");
     }
     try (SimulatedGroupMembers simulatedMembers =
         new SimulatedGroupMembers(servers.kafkaPort(), "crowd", "t")) {

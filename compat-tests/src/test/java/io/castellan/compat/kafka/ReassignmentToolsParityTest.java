@@ -60,7 +60,7 @@ class ReassignmentToolsParityTest {
         try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
           KafkaCliTranscriptRecorder recorder =
               new KafkaCliTranscriptRecorder(tools, cluster.bootstrap(), connect);
-          ReassignmentCliScenario.run(recorder, workspace.directory("files"));
+          ReassignmentCliTestScript.run(recorder, workspace.directory("files"));
           transcripts.append(recorder.transcript());
         }
       }

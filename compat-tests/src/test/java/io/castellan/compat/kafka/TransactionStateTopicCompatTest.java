@@ -2,7 +2,7 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.client.PrintRecordValuesByPrefix;
+import io.castellan.compat.client.PrintRecordsMatchingValuePrefix;
 import io.castellan.compat.client.ProduceCommittedAbortedOpenTxns;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
@@ -96,7 +96,7 @@ class TransactionStateTopicCompatTest {
   private static List<String> list(ApacheCliToolRunner client, ZkAndBrokerProcesses servers) {
     return run(
             client,
-            PrintRecordValuesByPrefix.class.getName(),
+            PrintRecordsMatchingValuePrefix.class.getName(),
             servers.bootstrap(),
             TOPIC,
             "",

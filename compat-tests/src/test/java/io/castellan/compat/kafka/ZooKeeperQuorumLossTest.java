@@ -39,16 +39,16 @@ class ZooKeeperQuorumLossTest {
    * Returns every combination of implementations if {@code castellan.matrix=full} is set, and
    * otherwise only Castellan for both ZooKeeper and the brokers.
    */
-  static List<ZkAndBrokerImplementationChoice> layouts() {
+  static List<ZkAndBrokerUnderTest> layouts() {
     return CompatibilityMatrix.isFull()
-        ? List.of(ZkAndBrokerImplementationChoice.values())
-        : List.of(ZkAndBrokerImplementationChoice.ALL_CASTELLAN);
+        ? List.of(ZkAndBrokerUnderTest.values())
+        : List.of(ZkAndBrokerUnderTest.ALL_CASTELLAN);
   }
 
   @ParameterizedTest
   @MethodSource("layouts")
   void brokersKeepServingAndRecoverAfterQuorumLoss(
-      ZkAndBrokerImplementationChoice layout, @TempDir Path directory) {
+      ZkAndBrokerUnderTest layout, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       layout.start(ensemble, ensemble.ids());
       String connect =

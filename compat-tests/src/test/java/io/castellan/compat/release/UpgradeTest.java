@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.DumpZnodes;
-import io.castellan.compat.client.PrintRecordValuesByPrefix;
+import io.castellan.compat.client.PrintRecordsMatchingValuePrefix;
 import io.castellan.compat.client.PrintTopicRecordsAndOffsets;
 import io.castellan.compat.client.ProduceCommittedAbortedOpenTxns;
 import io.castellan.compat.client.TopicTestDataWriter;
@@ -112,7 +112,7 @@ class UpgradeTest {
             run(PrintTopicRecordsAndOffsets.class.getName(), withTopics(server.bootstrap())));
     lines.addAll(
         run(
-            PrintRecordValuesByPrefix.class.getName(),
+            PrintRecordsMatchingValuePrefix.class.getName(),
             List.of(server.bootstrap(), TRANSACTIONAL_TOPIC, "", "transactions")));
     run(DumpZnodes.class.getName(), List.of(server.connect())).stream()
         .filter(line -> line.startsWith("/data-"))

@@ -3,7 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.client.PrintZkAuthenticationResults;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
@@ -112,7 +112,8 @@ class ZkAuthCompatTest {
     List<String> arguments =
         new ArrayList<>(List.of("127.0.0.1:" + port, "/" + client.release().id(), jaas.toString()));
     arguments.addAll(List.of(section));
-    CliToolResult run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
+    CliToolResult run =
+        client.run(PrintZkAuthenticationResults.class.getName(), arguments, List.of(), false);
     assertEquals(0, run.exitCode(), () -> run.out() + run.err());
     return run.out();
   }

@@ -3,7 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.client.PrintZkAuthenticationResults;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
@@ -125,7 +125,7 @@ class ZkKerberosCompatTest {
       for (String section : List.of("Alice", "Worker")) {
         CliToolResult run =
             client.run(
-                ZkAuthScenario.class.getName(),
+                PrintZkAuthenticationResults.class.getName(),
                 List.of("127.0.0.1:" + port, "", jaas.toString(), section),
                 List.of(),
                 false);

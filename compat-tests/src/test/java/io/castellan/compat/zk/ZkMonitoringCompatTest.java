@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Compares monitoring output with four Apache ZooKeeper releases: four-letter words line by line,
  * and the AdminServer and {@code mntr} key by key. Every metric that only Apache reports needs a
- * reason in {@link UnreportedZkMetrics}. The full table is printed.
+ * reason in {@link KnownMissingZkMetrics}. The full table is printed.
  */
 @ExtendWith(ProcessLeakCheck.class)
 // the try-with-resources variables are never referenced; they only need to stay open during the
@@ -157,13 +157,13 @@ class ZkMonitoringCompatTest {
   /** Compares metric names. Castellan may report metrics that older releases lack. */
   private void compareMetrics(ApacheRelease release, List<String> apache, List<String> castellan) {
     Map<String, Boolean> reported = new TreeMap<>();
-    castellan.forEach(name -> reported.put(UnreportedZkMetrics.metricOf(name), true));
+    castellan.forEach(name -> reported.put(KnownMissingZkMetrics.metricOf(name), true));
     Set<String> all = new TreeSet<>(reported.keySet());
-    apache.forEach(name -> all.add(UnreportedZkMetrics.metricOf(name)));
+    apache.forEach(name -> all.add(KnownMissingZkMetrics.metricOf(name)));
     Set<String> apacheNames = new TreeSet<>();
-    apache.forEach(name -> apacheNames.add(UnreportedZkMetrics.metricOf(name)));
+    apache.forEach(name -> apacheNames.add(KnownMissingZkMetrics.metricOf(name)));
     for (String metric : all) {
-      String reason = UnreportedZkMetrics.reason(metric);
+      String reason = KnownMissingZkMetrics.reason(metric);
       boolean reportedByCastellan = reported.containsKey(metric);
       System.out.printf(
           "%-60s %-6s %s%n",
@@ -180,7 +180,7 @@ class ZkMonitoringCompatTest {
     }
     for (String name : castellan) {
       // also check each key that a summary metric expands to, such as its average and maximum
-      if (apacheNames.contains(UnreportedZkMetrics.metricOf(name)) && !apache.contains(name)) {
+      if (apacheNames.contains(KnownMissingZkMetrics.metricOf(name)) && !apache.contains(name)) {
         addDifference("mntr", "+", name);
       }
     }

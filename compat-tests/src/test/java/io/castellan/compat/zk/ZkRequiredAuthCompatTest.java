@@ -3,7 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZkAuthScenario;
+import io.castellan.compat.client.PrintZkAuthenticationResults;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
@@ -93,7 +93,8 @@ class ZkRequiredAuthCompatTest {
       if (!section.isEmpty()) {
         arguments.add(section);
       }
-      CliToolResult run = client.run(ZkAuthScenario.class.getName(), arguments, List.of(), false);
+      CliToolResult run =
+          client.run(PrintZkAuthenticationResults.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), () -> run.out() + run.err());
       // After the server closes the session, a request fails with CONNECTIONLOSS or
       // SESSIONCLOSEDREQUIRESASLAUTH, depending on whether the client has noticed the close. Treat

@@ -55,10 +55,10 @@ public record BrokerConfig(
       source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
     }
     try {
-      LiteralConfigFallbackResolver.resolveBroker(source);
+      LiteralConfigParsingFallback.resolveBroker(source);
       return ofResolved(
           ConfigProviderResolver.resolve(source.values(), System.getenv()),
-          source.diagnostics(PRODUCT, LiteralConfigFallbackResolver.literalChroot(source)));
+          source.diagnostics(PRODUCT, LiteralConfigParsingFallback.literalChroot(source)));
     } catch (ConfigException e) {
       throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
     } catch (InvalidPathException e) {
@@ -152,7 +152,7 @@ public record BrokerConfig(
    * Returns the cluster id from meta.properties in the log directories, or null if they are new.
    */
   public @Nullable String storedClusterId() {
-    return LiteralConfigFallbackResolver.readMetaProperty(logs.dirs(), "cluster.id");
+    return LiteralConfigParsingFallback.readMetaProperty(logs.dirs(), "cluster.id");
   }
 
   /** Returns a copy of this config with no ZooKeeper connection timeout. */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file is parsed twice. {@link LenientPropertiesParser} gives the intended values, for
  * example without trailing comments. Strict parsing gives the literal values, which Apache Kafka
- * and Apache ZooKeeper would use. {@link LiteralConfigFallbackResolver} decides where a literal
+ * and Apache ZooKeeper would use. {@link LiteralConfigParsingFallback} decides where a literal
  * value must stay in effect.
  */
 final class ConfigFile {
@@ -236,7 +236,7 @@ final class ConfigFile {
   private void checkPath(Entry entry) {
     String key = entry.key();
     String literalValue = literal.get(key);
-    if (LiteralConfigFallbackResolver.isDataDirectory(key) || exists(entry.value())) {
+    if (LiteralConfigParsingFallback.isDataDirectory(key) || exists(entry.value())) {
       return;
     }
     String ambiguity = ambiguity(key);

@@ -17,7 +17,7 @@ public final class ZooCfgValueReader {
   public static String read(Path file, String key) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
-      LiteralConfigFallbackResolver.resolveZooKeeper(source);
+      LiteralConfigParsingFallback.resolveZooKeeper(source);
     } catch (ConfigException e) {
       throw new ConfigException(file + ": " + e.getMessage());
     }

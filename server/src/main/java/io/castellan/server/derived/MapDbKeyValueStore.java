@@ -71,7 +71,7 @@ final class MapDbKeyValueStore implements RebuildableKeyValueStore {
   }
 
   @Override
-  public RebuildableDiskMap map(String name) {
+  public DiskBackedByteArrayMap map(String name) {
     return new BytesMap(
         db.hashMap(name, Serializer.BYTE_ARRAY, Serializer.BYTE_ARRAY).createOrOpen());
   }
@@ -92,7 +92,7 @@ final class MapDbKeyValueStore implements RebuildableKeyValueStore {
     db.close();
   }
 
-  private record BytesMap(Map<byte[], byte[]> map) implements RebuildableDiskMap {
+  private record BytesMap(Map<byte[], byte[]> map) implements DiskBackedByteArrayMap {
     @Override
     public byte @Nullable [] get(byte[] key) {
       return map.get(key);

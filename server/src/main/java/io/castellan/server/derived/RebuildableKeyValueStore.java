@@ -4,7 +4,7 @@ package io.castellan.server.derived;
 public interface RebuildableKeyValueStore extends AutoCloseable {
 
   /** Returns the map with this name, creating it if necessary. */
-  RebuildableDiskMap map(String name);
+  DiskBackedByteArrayMap map(String name);
 
   /** Makes all changes so far durable. */
   void commit();

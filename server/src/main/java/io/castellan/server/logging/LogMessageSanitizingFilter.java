@@ -171,8 +171,8 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
       safeArguments[i] = LogMessageEscaper.escapeAndShorten(text, maxChars);
       changed |= !safeArguments[i].equals(text);
     }
-    LogEscapedThrowable trace =
-        thrown == null ? null : new LogEscapedThrowable(new ThrowableProxy(thrown), maxChars);
+    SanitizedThrowable trace =
+        thrown == null ? null : new SanitizedThrowable(new ThrowableProxy(thrown), maxChars);
     if (!changed && (trace == null || !trace.isChanged())) {
       return null;
     }

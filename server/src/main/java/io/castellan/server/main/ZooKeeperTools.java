@@ -1,12 +1,12 @@
 package io.castellan.server.main;
 
+import io.castellan.server.zk.tool.PrintZooCfgValueTool;
 import io.castellan.server.zk.tool.PurgeTxnLogTool;
 import io.castellan.server.zk.tool.SnapshotComparerTool;
 import io.castellan.server.zk.tool.SnapshotFormatterTool;
 import io.castellan.server.zk.tool.SnapshotSummaryTool;
 import io.castellan.server.zk.tool.TlsFourLetterWordTool;
 import io.castellan.server.zk.tool.TxnLogTool;
-import io.castellan.server.zk.tool.ZooCfgValueTool;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -44,7 +44,7 @@ public final class ZooKeeperTools {
           case "compare" -> SnapshotComparerTool.run(toolArgs, in, out, err);
           case "purge" -> PurgeTxnLogTool.run(toolArgs, out, err);
           case "word" -> TlsFourLetterWordTool.run(toolArgs, out, err);
-          case "setting" -> ZooCfgValueTool.run(toolArgs, out, err);
+          case "setting" -> PrintZooCfgValueTool.run(toolArgs, out, err);
           default -> {
             err.println(
                 "Unknown tool: "

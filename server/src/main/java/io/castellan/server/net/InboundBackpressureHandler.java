@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Fairness.</b> A connection's turn on the event loop ends after {@link #MAX_TURN_CHUNKS}
  * chunks or {@link #MAX_TURN_NANOS}. Its next turn comes after the event loop has polled its other
  * sockets. Every turn ends with {@code channelReadComplete}, so handlers batch per turn. {@link
- * LargeRequestPacer} spaces out slow requests.
+ * LargeRequestThrottler} spaces out slow requests.
  *
  * <p><b>Half-close.</b> The end of input does not close the connection; see {@link
  * InputShutdownEvent}.
@@ -237,8 +237,10 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
    */
   private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
     while (!paused && !turnOver && !closing) {
-      LargeRequestPacer pacer =
-          boundaryFinder.completesLargeRequest(input) ? LargeRequestPacer.of(ctx.executor()) : null;
+      LargeRequestThrottler pacer =
+          boundaryFinder.completesLargeRequest(input)
+              ? LargeRequestThrottler.of(ctx.executor())
+              : null;
       turnDelayNanos = pacer == null ? 0 : pacer.waitNanos();
       if (turnDelayNanos > 0) {
         return false;

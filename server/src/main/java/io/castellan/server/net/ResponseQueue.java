@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Orders the responses of one connection by request order. Owned by the connection's event loop;
- * {@link ResponseSlot} and {@link #push} may be used from any thread.
+ * {@link OneShotResponseHandle} and {@link #push} may be used from any thread.
  *
  * <p>A completed response waits for the earlier ones. Responses that are completed on other
  * threads, or on the event loop outside a read from this connection, are queued and handed over in
@@ -99,7 +99,7 @@ public final class ResponseQueue {
   /**
    * Reserves the slot for a request of negligible size that was just read. Call on the event loop.
    */
-  public ResponseSlot next() {
+  public OneShotResponseHandle next() {
     return next(0, 1);
   }
 
@@ -109,7 +109,7 @@ public final class ResponseQueue {
    * @param requestBytes the memory that the request holds until its response is sent
    * @param weight the request's weight towards {@code maxOutstanding}
    */
-  public ResponseSlot next(int requestBytes, int weight) {
+  public OneShotResponseHandle next(int requestBytes, int weight) {
     Slot slot = new Slot(this, requestBytes, weight);
     slots.addLast(slot);
     outstandingBytes += requestBytes;
@@ -361,7 +361,7 @@ public final class ResponseQueue {
   }
 
   /** One request's position in the response order. */
-  private static final class Slot implements ResponseSlot {
+  private static final class Slot implements OneShotResponseHandle {
     private static final AtomicIntegerFieldUpdater<Slot> STATE =
         AtomicIntegerFieldUpdater.newUpdater(Slot.class, "state");
     private static final int OPEN = 0;

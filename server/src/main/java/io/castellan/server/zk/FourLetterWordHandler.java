@@ -1,6 +1,6 @@
 package io.castellan.server.zk;
 
-import io.castellan.server.net.ResponseSlot;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.castellan.zk.protocol.net.FourLetterWord;
 import io.netty.channel.Channel;
 
@@ -10,8 +10,8 @@ interface FourLetterWordHandler {
    * Sends the command's output and then closes the connection. Called on the connection's event
    * loop.
    */
-  void handle(FourLetterWord word, Channel channel, ResponseSlot reply);
+  void handle(FourLetterWord word, Channel channel, OneShotResponseHandle reply);
 
   /** Handles {@code stmk} and then closes the connection. Called on the connection's event loop. */
-  void setTraceMask(long mask, Channel channel, ResponseSlot reply);
+  void setTraceMask(long mask, Channel channel, OneShotResponseHandle reply);
 }

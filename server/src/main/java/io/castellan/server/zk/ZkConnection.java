@@ -2,8 +2,8 @@ package io.castellan.server.zk;
 
 import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.InputShutdownEvent;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.castellan.server.net.ResponseQueue;
-import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.tls.TlsHandshakeListener;
 import io.castellan.server.zk.request.SaslStepResult;
 import io.castellan.server.zk.request.ZkClientRequest;
@@ -186,12 +186,13 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof FourLetterWord word) {
-      ResponseSlot reply = onFourLetterWord(word.word().length());
+      OneShotResponseHandle reply = onFourLetterWord(word.word().length());
       serverContext.fourLetterWords().handle(word, channel, reply);
       return;
     }
     if (message instanceof SetTraceMask traceMaskRequest) {
-      ResponseSlot reply = onFourLetterWord(FourLetterWord.STMK.word().length() + Long.BYTES);
+      OneShotResponseHandle reply =
+          onFourLetterWord(FourLetterWord.STMK.word().length() + Long.BYTES);
       serverContext.fourLetterWords().setTraceMask(traceMaskRequest.mask(), channel, reply);
       return;
     }
@@ -234,7 +235,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
         Connect.Request.read(new JuteReader(frame, serverContext.maxLengthBytes()));
     state = State.OPEN;
     serverContext.metrics().onReceived(frameBytes + FRAME_LENGTH_BYTES);
-    ResponseSlot reply = replies.next();
+    OneShotResponseHandle reply = replies.next();
     serverContext.lane().executeInline(() -> client.connect(request, reply));
   }
 
@@ -261,7 +262,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
       return;
     }
     ZkRequestHandler<?> handler = serverContext.requests().find(op);
-    ResponseSlot reply = replies.next();
+    OneShotResponseHandle reply = replies.next();
     if (batch.isEmpty()) {
       batchStartNanos = serverContext.clock().nanoTime();
     }
@@ -292,7 +293,11 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   }
 
   private void reject(
-      int xid, OpCode op, ZkRejectedRequestHandler rejection, ResponseSlot reply, int bytes) {
+      int xid,
+      OpCode op,
+      ZkRejectedRequestHandler rejection,
+      OneShotResponseHandle reply,
+      int bytes) {
     batch.add(
         new ZkClientRequest(xid, op, rejection, NoBody.INSTANCE, reply, bytes, batchStartNanos));
   }
@@ -302,7 +307,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
    * read before the token are submitted first.
    */
   private void onSasl(int xid, Sasl.Request request) {
-    ResponseSlot reply = replies.next();
+    OneShotResponseHandle reply = replies.next();
     SaslStepResult step = sasl.evaluateToken(request.token(), remoteAddress);
     submitBatch();
     if (step.isFailure()) {
@@ -342,11 +347,11 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
     }
   }
 
-  private ResponseSlot onFourLetterWord(int bytes) {
+  private OneShotResponseHandle onFourLetterWord(int bytes) {
     countIfPlaintext();
     serverContext.metrics().onReceived(bytes);
     state = State.CLOSED;
-    ResponseSlot reply = replies.next();
+    OneShotResponseHandle reply = replies.next();
     serverContext.lane().executeInline(() -> client.onFourLetterWord());
     return reply;
   }

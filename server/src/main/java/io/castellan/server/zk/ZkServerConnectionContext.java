@@ -2,7 +2,7 @@ package io.castellan.server.zk;
 
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.PacedEventLoopExecutor;
+import io.castellan.server.net.YieldingEventLoopExecutor;
 import io.castellan.server.zk.metrics.ZkConnectionMetrics;
 import io.castellan.server.zk.request.ZkServerConnectionRegistry;
 import io.castellan.server.zk.request.handler.ZkRequestHandlerRegistry;
@@ -26,7 +26,7 @@ import java.util.concurrent.ConcurrentMap;
 record ZkServerConnectionContext(
     Lane lane,
     ZkServerConnectionRegistry clients,
-    ConcurrentMap<EventLoop, PacedEventLoopExecutor> watchEventExecutors,
+    ConcurrentMap<EventLoop, YieldingEventLoopExecutor> watchEventExecutors,
     ZkRequestHandlerRegistry requests,
     FourLetterWordHandler fourLetterWords,
     ZkConnectionLimits limits,
@@ -37,8 +37,8 @@ record ZkServerConnectionContext(
     int sessionlessTimeoutMs,
     boolean tlsEnabled,
     int maxHandshakes) {
-  PacedEventLoopExecutor watchEventExecutors(EventLoop loop) {
-    return watchEventExecutors.computeIfAbsent(loop, PacedEventLoopExecutor::new);
+  YieldingEventLoopExecutor watchEventExecutors(EventLoop loop) {
+    return watchEventExecutors.computeIfAbsent(loop, YieldingEventLoopExecutor::new);
   }
 
   Clock clock() {

@@ -9,10 +9,10 @@ import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooNodeKinds;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.net.PacedEventLoopExecutor;
 import io.castellan.server.net.ServerSocketListener;
+import io.castellan.server.net.YieldingEventLoopExecutor;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
 import io.castellan.server.zk.admin.FourLetterCommands;
 import io.castellan.server.zk.admin.ZkAdminCommandContext;
@@ -38,13 +38,13 @@ import io.castellan.server.zk.quorum.QuorumPeerConfig;
 import io.castellan.server.zk.quorum.QuorumPeerDiskStateManager;
 import io.castellan.server.zk.quorum.RoleFactory;
 import io.castellan.server.zk.request.IdleConnectionReaper;
+import io.castellan.server.zk.request.ZkClientHandlingConfig;
 import io.castellan.server.zk.request.ZkServerConnectionRegistry;
-import io.castellan.server.zk.request.ZkSessionAuthThrottleConfig;
 import io.castellan.server.zk.request.handler.ZkRequestHandlerRegistry;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.store.DeletedZkDataFileMonitor;
-import io.castellan.server.zk.store.QuorumPeerStore;
+import io.castellan.server.zk.store.QuorumEpochAndSyncStorage;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -95,9 +95,9 @@ public final class ZooKeeperServer implements AutoCloseable {
   private final ZooKeeperMetrics metrics = new ZooKeeperMetrics();
 
   /** The client listener and JMX. Closed first, so that no request reaches a closed component. */
-  private final ResourceStack endpoints = new ResourceStack();
+  private final ReverseOrderResourceCloser endpoints = new ReverseOrderResourceCloser();
 
-  private final ResourceStack resources = new ResourceStack();
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
 
   /** The lanes that use the data directories. */
   private final List<Lane> storageLanes = new ArrayList<>();
@@ -171,8 +171,8 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Runs the startup phases in order. Each {@link ResourceStack} later closes its components in
-   * reverse order.
+   * Runs the startup phases in order. Each {@link ReverseOrderResourceCloser} later closes its
+   * components in reverse order.
    */
   private void startComponents() throws IOException {
     openAudit();
@@ -311,8 +311,8 @@ public final class ZooKeeperServer implements AutoCloseable {
       ZkWritePipeline ensemble, ZkAclChecker acls, ZkRequestLimits requestLimits) {
     ZooEnsemble ensembleConfig = config.ensemble();
     ZooAuth.Required required = config.auth().required();
-    ZkSessionAuthThrottleConfig sessionConfig =
-        new ZkSessionAuthThrottleConfig(
+    ZkClientHandlingConfig sessionConfig =
+        new ZkClientHandlingConfig(
             config.sessions().minTimeoutMs(),
             config.sessions().maxTimeoutMs(),
             config.limits().sessionlessTimeoutMs(),
@@ -339,7 +339,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     Lane historyLane = newLane("zk-history");
     historyLane.start();
     QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);
-    QuorumPeerStore store = storage.directories().quorumPeerStore();
+    QuorumEpochAndSyncStorage store = storage.directories().quorumPeerStore();
     QuorumMetrics quorumMetrics = new QuorumMetrics(metrics.registry());
     NettyTransport quorumTransport =
         resources
@@ -467,7 +467,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     ZooLimits limits = config.limits();
     ZkOutstandingRequestLimiter requestLimiter =
         new ZkOutstandingRequestLimiter(clients.outstanding(), limits.maxOutstanding());
-    ConcurrentMap<EventLoop, PacedEventLoopExecutor> watchEventExecutors =
+    ConcurrentMap<EventLoop, YieldingEventLoopExecutor> watchEventExecutors =
         new ConcurrentHashMap<>();
     ensemble
         .lane()
@@ -477,7 +477,7 @@ public final class ZooKeeperServer implements AutoCloseable {
               ensemble
                   .lane()
                   .onDrained(
-                      () -> watchEventExecutors.values().forEach(PacedEventLoopExecutor::flush));
+                      () -> watchEventExecutors.values().forEach(YieldingEventLoopExecutor::flush));
             });
     FourLetterWordResponder fourLetterWordResponder = new FourLetterWordResponder();
     ZkServerConnectionContext serverContext =

@@ -52,7 +52,7 @@ public final class ZkClient implements AutoCloseable {
    * @param listener receives session state changes and watch events
    */
   public static ZkClient start(
-      ZkEndpoints servers,
+      ZkServerAddressesAndTransport servers,
       ZkClientSettings settings,
       Executor executor,
       ZkSessionEventListener listener) {

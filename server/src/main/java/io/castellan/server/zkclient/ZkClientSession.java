@@ -42,7 +42,7 @@ final class ZkClientSession {
   private static final byte[] NO_PASSWORD = new byte[Connect.PASSWORD_BYTES];
 
   private final ZkClientSettings settings;
-  private final ZkEndpoints servers;
+  private final ZkServerAddressesAndTransport servers;
   private final Executor executor;
   private final ZkSessionEventListener listener;
   private final Chroot chroot;
@@ -76,7 +76,7 @@ final class ZkClientSession {
   private long lastConnectedNanos = System.nanoTime();
 
   ZkClientSession(
-      ZkEndpoints servers,
+      ZkServerAddressesAndTransport servers,
       ZkClientSettings settings,
       Chroot chroot,
       Executor executor,

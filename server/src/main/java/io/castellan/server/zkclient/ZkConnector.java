@@ -35,7 +35,7 @@ final class ZkConnector {
 
   private static final int MIN_CONNECT_TIMEOUT_MS = 1000;
 
-  private final ZkEndpoints servers;
+  private final ZkServerAddressesAndTransport servers;
   private final EventLoop loop;
   private final ZkClientSession session;
   private final int connectTimeoutMs;
@@ -46,7 +46,10 @@ final class ZkConnector {
   private boolean stopped;
 
   ZkConnector(
-      ZkEndpoints servers, EventLoop loop, ZkClientSession session, ZkClientSettings settings) {
+      ZkServerAddressesAndTransport servers,
+      EventLoop loop,
+      ZkClientSession session,
+      ZkClientSettings settings) {
     this.servers = servers;
     this.loop = loop;
     this.session = session;

@@ -60,7 +60,7 @@ class InboundBackpressureHandlerTest {
   void resumesDispatchWhenHalfOfOutstandingRequestsComplete() {
     TestConnection connection = new TestConnection(8);
     connection.receive(20);
-    connection.requests.subList(0, 3).forEach(ResponseSlot::skip);
+    connection.requests.subList(0, 3).forEach(OneShotResponseHandle::skip);
     connection.runTasks();
     assertEquals(8, connection.requests.size());
 
@@ -234,7 +234,7 @@ class InboundBackpressureHandlerTest {
               public void channelRead(ChannelHandlerContext ctx, Object chunk) {
                 chunkBytes.add(((ByteBuf) chunk).readableBytes());
                 if (chunkBytes.size() == 2) {
-                  time.advance(LargeRequestPacer.SLOW_NANOS, TimeUnit.NANOSECONDS);
+                  time.advance(LargeRequestThrottler.SLOW_NANOS, TimeUnit.NANOSECONDS);
                 }
                 ReferenceCountUtil.release(chunk);
               }
@@ -247,7 +247,7 @@ class InboundBackpressureHandlerTest {
     }
     assertEquals(List.of(4, large, 8, 4), chunkBytes);
 
-    connection.advanceMs(TimeUnit.NANOSECONDS.toMillis(LargeRequestPacer.PAUSE_NANOS));
+    connection.advanceMs(TimeUnit.NANOSECONDS.toMillis(LargeRequestThrottler.PAUSE_NANOS));
     assertEquals(List.of(4, large, 8, 4, large, 8), chunkBytes);
   }
 
@@ -300,11 +300,11 @@ class InboundBackpressureHandlerTest {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
     final InboundBackpressureHandler backpressure;
     final ResponseQueue responses;
-    final List<ResponseSlot> requests = new ArrayList<>();
+    final List<OneShotResponseHandle> requests = new ArrayList<>();
     final List<Integer> ids = new ArrayList<>();
     final List<Integer> turnEnds = new ArrayList<>();
     final List<Object> events = new ArrayList<>();
-    Consumer<ResponseSlot> onRequest = slot -> {};
+    Consumer<OneShotResponseHandle> onRequest = slot -> {};
 
     TestConnection(int maxOutstanding) {
       backpressure =
@@ -366,7 +366,7 @@ class InboundBackpressureHandlerTest {
       ByteBuf frame = (ByteBuf) message;
       ids.add(frame.skipBytes(Integer.BYTES).readInt());
       frame.release();
-      ResponseSlot slot = responses.next();
+      OneShotResponseHandle slot = responses.next();
       requests.add(slot);
       onRequest.accept(slot);
     }

@@ -41,8 +41,8 @@ class ResponseQueueTest {
 
   @Test
   void sendsResponsesInRequestOrder() {
-    ResponseSlot first = responses.next();
-    ResponseSlot second = responses.next();
+    OneShotResponseHandle first = responses.next();
+    OneShotResponseHandle second = responses.next();
     responses.onReadComplete();
 
     second.send("second");
@@ -71,8 +71,8 @@ class ResponseQueueTest {
 
   @Test
   void requestWithoutResponseDoesNotBlockLaterResponses() {
-    ResponseSlot silent = responses.next();
-    ResponseSlot next = responses.next();
+    OneShotResponseHandle silent = responses.next();
+    OneShotResponseHandle next = responses.next();
     responses.onReadComplete();
     next.send("next");
     silent.skip();
@@ -82,8 +82,8 @@ class ResponseQueueTest {
 
   @Test
   void acceptsResponsesFromOtherThreads() throws Exception {
-    ResponseSlot first = responses.next();
-    ResponseSlot second = responses.next();
+    OneShotResponseHandle first = responses.next();
+    OneShotResponseHandle second = responses.next();
     responses.onReadComplete();
     Thread lane =
         new Thread(
@@ -119,7 +119,7 @@ class ResponseQueueTest {
               });
       ResponseQueue queue = queue(connection, 3, Long.MAX_VALUE);
       CountDownLatch allDone = new CountDownLatch(1);
-      CompletableFuture<List<ResponseSlot>> reserved = new CompletableFuture<>();
+      CompletableFuture<List<OneShotResponseHandle>> reserved = new CompletableFuture<>();
       Future<?> loop =
           connection
               .eventLoop()
@@ -129,7 +129,7 @@ class ResponseQueueTest {
                     queue.onReadComplete();
                     return allDone.await(10, TimeUnit.SECONDS);
                   });
-      List<ResponseSlot> responses = reserved.get(10, TimeUnit.SECONDS);
+      List<OneShotResponseHandle> responses = reserved.get(10, TimeUnit.SECONDS);
       responses.get(0).send("old data");
       queue.push("event");
       responses.get(1).send("new data");
@@ -144,8 +144,8 @@ class ResponseQueueTest {
 
   @Test
   void holdsResponsesInOrderWhileChannelIsUnwritable() {
-    ResponseSlot first = responses.next();
-    ResponseSlot second = responses.next();
+    OneShotResponseHandle first = responses.next();
+    OneShotResponseHandle second = responses.next();
     responses.onReadComplete();
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     first.send("first");
@@ -175,7 +175,7 @@ class ResponseQueueTest {
   void releasesHeldMessagesWhenConnectionCloses() {
     ByteBuf held = Unpooled.buffer(1);
     ByteBuf pushed = Unpooled.buffer(1);
-    ResponseSlot first = responses.next();
+    OneShotResponseHandle first = responses.next();
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     first.send(held);
     responses.push(pushed);
@@ -186,7 +186,7 @@ class ResponseQueueTest {
 
   @Test
   void pausesReadingWhileTooManyRequestsAreOutstanding() {
-    ResponseSlot first = responses.next();
+    OneShotResponseHandle first = responses.next();
     responses.next();
     assertTrue(channel.config().isAutoRead());
     responses.next();
@@ -199,7 +199,7 @@ class ResponseQueueTest {
   void readsFromThrottledConnectionOnlyWhileNoRequestIsOutstanding() {
     responses.setThrottled(true);
     assertTrue(channel.config().isAutoRead());
-    ResponseSlot only = responses.next();
+    OneShotResponseHandle only = responses.next();
     assertFalse(channel.config().isAutoRead());
     only.send("only");
     assertTrue(channel.config().isAutoRead());
@@ -212,9 +212,9 @@ class ResponseQueueTest {
   @Test
   void pausesReadingWhileOutstandingRequestsAreTooLarge() {
     ResponseQueue bounded = queue(channel, 100, 1000);
-    ResponseSlot small = bounded.next(400, 1);
+    OneShotResponseHandle small = bounded.next(400, 1);
     assertTrue(channel.config().isAutoRead());
-    ResponseSlot large = bounded.next(600, 1);
+    OneShotResponseHandle large = bounded.next(600, 1);
     assertFalse(channel.config().isAutoRead());
     large.send("large");
     assertFalse(channel.config().isAutoRead(), "the response waits for the earlier one");
@@ -224,7 +224,7 @@ class ResponseQueueTest {
 
   @Test
   void reportsZeroOutstandingRequestsWhileConnectionIsClosing() {
-    ResponseSlot last = responses.next();
+    OneShotResponseHandle last = responses.next();
     responses.next();
     last.close();
     assertEquals(
@@ -235,8 +235,8 @@ class ResponseQueueTest {
 
   @Test
   void closesAfterEarlierResponsesAreSent() {
-    ResponseSlot first = responses.next();
-    ResponseSlot last = responses.next();
+    OneShotResponseHandle first = responses.next();
+    OneShotResponseHandle last = responses.next();
     responses.onReadComplete();
     last.sendAndClose("bye");
     assertTrue(channel.isOpen());
@@ -249,7 +249,7 @@ class ResponseQueueTest {
 
   @Test
   void ignoresAndReleasesSecondResponseToSameRequest() {
-    ResponseSlot slot = responses.next();
+    OneShotResponseHandle slot = responses.next();
     responses.onReadComplete();
     slot.send("once");
     ByteBuf twice = Unpooled.buffer(1);
@@ -262,8 +262,8 @@ class ResponseQueueTest {
 
   @Test
   void releasesUnsentResponseBuffersWhenConnectionIsClosed() {
-    ResponseSlot first = responses.next();
-    ResponseSlot second = responses.next();
+    OneShotResponseHandle first = responses.next();
+    OneShotResponseHandle second = responses.next();
     ByteBuf held = Unpooled.buffer(1);
     second.send(held);
     responses.onInactive();

@@ -2,8 +2,8 @@ package io.castellan.server.storage;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ class DurableFileOpsTest {
 
     DurableFileOps.createDirectory(disk.root().resolve("data/zookeeper/version-2"));
 
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     replay.advanceTo(replay.end());
     replay.afterPowerLoss(recovered);
     assertTrue(Files.isDirectory(recovered.resolve("data/zookeeper/version-2")));

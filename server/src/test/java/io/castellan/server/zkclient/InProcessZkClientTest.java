@@ -45,7 +45,8 @@ class InProcessZkClientTest implements ZkSessionEventListener {
                 ZooCfg.of(zooCfg, Map.of()), transport, Clock.SYSTEM, (lane, e) -> {});
         ZkClient client =
             ZkClient.start(
-                ZkEndpoints.inProcess(server.localEventLoops(), server.localAddress()),
+                ZkServerAddressesAndTransport.inProcess(
+                    server.localEventLoops(), server.localAddress()),
                 settings,
                 Runnable::run,
                 this)) {

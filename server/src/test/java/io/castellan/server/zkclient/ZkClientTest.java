@@ -242,7 +242,10 @@ final class ZkClientTest {
             .withIdentities(List.of(new ZkClientSettings.Identity("digest", bytes("ann:secret"))));
     try (ZkClient ann =
         ZkClient.start(
-            ZkEndpoints.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
+            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+            settings,
+            lane,
+            recorder)) {
       call(done -> ann.create("/own", null, Acl.CREATOR_ALL, CreateMode.PERSISTENT, done::accept));
       assertEquals(
           KeeperError.NO_AUTH, call(done -> client.getData("/own", false, done::accept)).error());
@@ -261,7 +264,10 @@ final class ZkClientTest {
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withLogin(login);
     try (ZkClient ann =
         ZkClient.start(
-            ZkEndpoints.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
+            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+            settings,
+            lane,
+            recorder)) {
       assertTrue(call(done -> ann.exists("/", false, done::accept)).isOk());
       login.remainingFailures.set(2);
       server.dropConnections();
@@ -312,7 +318,10 @@ final class ZkClientTest {
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withAbandoned(credentials);
     try (ZkClient successor =
         ZkClient.start(
-            ZkEndpoints.tcp(transport, List.of(server.address())), settings, lane, recorder)) {
+            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+            settings,
+            lane,
+            recorder)) {
       assertEquals(
           KeeperError.NO_NODE, call(done -> successor.exists("/e", false, done::accept)).error());
     }
@@ -320,7 +329,7 @@ final class ZkClientTest {
         new ZkSessionCredentials(credentials.sessionId() + 1, credentials.password());
     try (ZkClient successor =
         ZkClient.start(
-            ZkEndpoints.tcp(transport, List.of(server.address())),
+            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
             settings.withAbandoned(wrong),
             lane,
             recorder)) {
@@ -331,7 +340,8 @@ final class ZkClientTest {
   @Test
   void reportsWhetherServerConfirmedSessionClose() throws Exception {
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS);
-    ZkEndpoints servers = ZkEndpoints.tcp(transport, List.of(server.address()));
+    ZkServerAddressesAndTransport servers =
+        ZkServerAddressesAndTransport.tcp(transport, List.of(server.address()));
     ZkClient other = ZkClient.start(servers, settings, lane, recorder);
     assertTrue(call(done -> other.exists("/", false, done::accept)).isOk());
     assertTrue(other.closeAndConfirm());
@@ -363,7 +373,7 @@ final class ZkClientTest {
 
   private ZkClient open(String chroot, int sessionMs) {
     return ZkClient.start(
-        ZkEndpoints.tcp(transport, List.of(server.address())),
+        ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
         new ZkClientSettings(chroot, sessionMs),
         lane,
         recorder);

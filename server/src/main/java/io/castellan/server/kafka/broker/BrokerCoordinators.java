@@ -34,7 +34,7 @@ final class BrokerCoordinators implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MS = 10_000;
   private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
-  private final CoordinatorHost host;
+  private final CoordinatorRuntimeManager host;
   private final ProducerIdManager producerIds;
   private final TxnPartitionVerifier txnPartitionVerifier;
   private final TxnMarkerAppender markers;
@@ -57,7 +57,7 @@ final class BrokerCoordinators implements AutoCloseable {
       InterBrokerTransport interBroker,
       BrokerRuntime runtime) {
     MetadataCache metadataCache = lifecycle.metadataCache();
-    this.host = new CoordinatorHost(runtime, metadataCache, storage);
+    this.host = new CoordinatorRuntimeManager(runtime, metadataCache, storage);
     // Producer IDs are allocated on a separate lane, so that new producers never wait behind disk
     // I/O.
     Lane producerIdLane = runtime.startLane("producer-ids");

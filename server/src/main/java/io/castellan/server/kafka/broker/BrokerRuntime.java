@@ -5,7 +5,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.SharedQueueExecutor;
-import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +20,8 @@ final class BrokerRuntime implements AutoCloseable {
 
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
-  private final ResourceStack resources = new ResourceStack();
-  private final ResourceStack maintenance = new ResourceStack();
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final ReverseOrderResourceCloser maintenance = new ReverseOrderResourceCloser();
   private final Lane maintenanceLane;
   private @Nullable LogManager logManager;
 

@@ -20,7 +20,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -89,8 +89,8 @@ final class BrokerSecurity {
         connect.tls() == null
             ? ChannelSecurityInitializer.NONE
             : TlsContext.open(connect.tls()).clientSecurity();
-    ZkEndpoints servers =
-        ZkEndpoints.tcp(
+    ZkServerAddressesAndTransport servers =
+        ZkServerAddressesAndTransport.tcp(
             runtime.add(NettyTransport.open("acl-zk-client", 1)).withSecurity(security),
             connect.servers().stream()
                 .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))

@@ -82,7 +82,7 @@ final class GroupCoordinatorService {
   GroupCoordinatorService(
       BrokerConfig config,
       Supplier<Settings> brokerConfig,
-      CoordinatorHost host,
+      CoordinatorRuntimeManager host,
       ShareStatePersister shareStates,
       MemberHeartbeatConfig.Lookup shareHeartbeatConfigs,
       Supplier<ErrorCode> newGroupCheck) {

@@ -20,9 +20,9 @@ import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
@@ -65,10 +65,10 @@ public final class KafkaBroker implements AutoCloseable {
    * The resources that are closed first: the controlled shutdown runs, and then the listeners that
    * it needs are closed.
    */
-  private final ResourceStack serving = new ResourceStack();
+  private final ReverseOrderResourceCloser serving = new ReverseOrderResourceCloser();
 
   /** The locks on the log directories, which are released last. */
-  private final ResourceStack locks = new ResourceStack();
+  private final ReverseOrderResourceCloser locks = new ReverseOrderResourceCloser();
 
   private @Nullable BrokerListenerManager listeners;
 
@@ -89,7 +89,7 @@ public final class KafkaBroker implements AutoCloseable {
    */
   public static KafkaBroker start(
       BrokerConfig config,
-      Function<NettyTransport, ZkEndpoints> zooKeeper,
+      Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure,
       Runnable onAllLogDirsFailed)
@@ -105,7 +105,8 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private void startComponents(
-      Function<NettyTransport, ZkEndpoints> zooKeeper, Runnable onAllLogDirsFailed)
+      Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper,
+      Runnable onAllLogDirsFailed)
       throws Exception {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
@@ -213,12 +214,13 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private BrokerLifecycle connect(
-      Function<NettyTransport, ZkEndpoints> zooKeeper,
+      Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper,
       BrokerNetwork network,
       LogDirectories directories) {
     // The ZooKeeper client gets its own event loop, so that load from Kafka clients cannot make the
     // broker's session expire.
-    ZkEndpoints servers = zooKeeper.apply(runtime.add(NettyTransport.open("zk-client", 1)));
+    ZkServerAddressesAndTransport servers =
+        zooKeeper.apply(runtime.add(NettyTransport.open("zk-client", 1)));
     return runtime.add(
         BrokerLifecycle.connect(
             BrokerMembershipConfig.of(config),

@@ -61,7 +61,7 @@ final class ShareGroupWiring implements AutoCloseable {
    */
   ShareGroupWiring(
       BrokerConfig config,
-      CoordinatorHost host,
+      CoordinatorRuntimeManager host,
       ShareGroupConfigProvider groupConfigs,
       LaneGroup sharePartitionLanes,
       ZkStores zkStores,

@@ -37,7 +37,7 @@ final class TransactionCoordinatorService {
    */
   TransactionCoordinatorService(
       BrokerConfig config,
-      CoordinatorHost host,
+      CoordinatorRuntimeManager host,
       TxnMarkerAppender appender,
       PerBrokerClientCache<TxnMarkerChannel> markerClients) {
     this.cluster = host.metadataCache()::image;

@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerOutput;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
-import io.castellan.server.kafka.controller.core.TopicZkSnapshot;
+import io.castellan.server.kafka.controller.core.TopicStateFromZk;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
-import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
+import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
@@ -33,7 +33,7 @@ final class BrokerAndTopicWatcher {
   private final KafkaClusterZnodeReader reader;
   private final Supplier<Map<String, TopicImage>> visibleTopics;
   private final Consumer<ClusterDelta> publishConfigs;
-  private final Consumer<ControllerOutput> outputHandler;
+  private final Consumer<ControllerEventEffects> outputHandler;
   private final Set<String> topicsBeingRead = new HashSet<>();
 
   /**
@@ -48,7 +48,7 @@ final class BrokerAndTopicWatcher {
       KafkaClusterZnodeReader reader,
       Supplier<Map<String, TopicImage>> visibleTopics,
       Consumer<ClusterDelta> publishConfigs,
-      Consumer<ControllerOutput> outputHandler) {
+      Consumer<ControllerEventEffects> outputHandler) {
     this.controller = controller;
     this.reader = reader;
     this.visibleTopics = visibleTopics;
@@ -62,7 +62,7 @@ final class BrokerAndTopicWatcher {
       refreshBrokers();
     } else if (path.equals(TopicZnode.PARENT)) {
       refreshTopics();
-    } else if (path.equals(DeleteTopicZnode.PARENT)) {
+    } else if (path.equals(TopicDeletionMarkerZnode.PARENT)) {
       refreshDeletions();
     } else if (path.startsWith(TopicZnode.PARENT + "/") && type == EventType.NODE_DATA_CHANGED) {
       refreshTopic(path.substring(TopicZnode.PARENT.length() + 1));
@@ -92,7 +92,7 @@ final class BrokerAndTopicWatcher {
         names -> {
           Set<String> removed = new HashSet<>(controller.topicNames());
           removed.removeAll(names);
-          ControllerOutput output = controller.onTopicZnodesRemoved(removed);
+          ControllerEventEffects output = controller.onTopicZnodesRemoved(removed);
           removeUnknownTopics(names, output);
           outputHandler.accept(output);
           Set<String> added = new HashSet<>(names);
@@ -109,7 +109,7 @@ final class BrokerAndTopicWatcher {
    * Removes topics that are visible to clients but exist neither in ZooKeeper nor in this
    * controller, such as those deleted while there was no controller.
    */
-  private void removeUnknownTopics(Set<String> names, ControllerOutput output) {
+  private void removeUnknownTopics(Set<String> names, ControllerEventEffects output) {
     for (TopicImage visible : visibleTopics.get().values()) {
       String name = visible.name();
       if (!names.contains(name)
@@ -148,7 +148,7 @@ final class BrokerAndTopicWatcher {
 
   void refreshDeletions() {
     reader.childNames(
-        DeleteTopicZnode.PARENT,
+        TopicDeletionMarkerZnode.PARENT,
         names -> {
           Set<String> requested = new HashSet<>(names);
           requested.removeAll(topicsBeingRead);
@@ -180,7 +180,7 @@ final class BrokerAndTopicWatcher {
   }
 
   /** Reads the given topics for the initial load. */
-  void readAll(Set<String> names, Consumer<List<TopicZkSnapshot>> done) {
+  void readAll(Set<String> names, Consumer<List<TopicStateFromZk>> done) {
     read(names, found -> reader.topics(names, visibleTopics.get(), found), done);
   }
 
@@ -191,9 +191,9 @@ final class BrokerAndTopicWatcher {
    */
   private void read(
       Set<String> names,
-      Consumer<Consumer<List<TopicZkSnapshot>>> topicReader,
-      Consumer<List<TopicZkSnapshot>> done) {
-    List<TopicZkSnapshot> found = new ArrayList<>();
+      Consumer<Consumer<List<TopicStateFromZk>>> topicReader,
+      Consumer<List<TopicStateFromZk>> done) {
+    List<TopicStateFromZk> found = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(
             next ->

@@ -3,19 +3,19 @@ package io.castellan.server.kafka.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.channel.ControllerChannelManager;
-import io.castellan.server.kafka.controller.core.ControllerOutput;
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.controller.core.ControllerZnodeWrite;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
-import io.castellan.server.kafka.controller.core.TopicZkSnapshot;
+import io.castellan.server.kafka.controller.core.TopicStateFromZk;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
-import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
 import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
@@ -56,7 +56,7 @@ public final class ControllerDriver
   private final Lane lane;
   private final BrokerAndTopicWatcher brokerAndTopicWatcher;
   private final ControllerAdminZnodeWatcher adminZnodeWatcher;
-  private final PartitionZnodeWriteWaiters waiters = new PartitionZnodeWriteWaiters();
+  private final PartitionZnodeWriteBarrier waiters = new PartitionZnodeWriteBarrier();
   private final PartitionElectionMetricsRecorder electionMetrics;
   private final RateLimitedPartitionLogger leaderAndIsrErrorLog;
 
@@ -80,7 +80,7 @@ public final class ControllerDriver
   /** The cluster state loaded after the election. */
   private static final class InitialState {
     private Map<Integer, BrokerImage> brokers = Map.of();
-    private List<TopicZkSnapshot> topics = List.of();
+    private List<TopicStateFromZk> topics = List.of();
     private Set<String> deletions = Set.of();
   }
 
@@ -158,7 +158,7 @@ public final class ControllerDriver
                     }),
             next ->
                 reader.childNames(
-                    DeleteTopicZnode.PARENT,
+                    TopicDeletionMarkerZnode.PARENT,
                     deletions -> {
                       initial.deletions = deletions;
                       next.run();
@@ -175,7 +175,8 @@ public final class ControllerDriver
     // brokers, which is slow with many topics.
     brokerAndTopicWatcher.refreshTopics();
     adminZnodeWatcher.start();
-    ControllerOutput output = controller.start(initial.brokers, initial.topics, initial.deletions);
+    ControllerEventEffects output =
+        controller.start(initial.brokers, initial.topics, initial.deletions);
     log.info(
         "Controller is ready epoch={} brokers={} topics={}",
         controller.epoch(),
@@ -219,7 +220,7 @@ public final class ControllerDriver
     return controller;
   }
 
-  PartitionZnodeWriteWaiters waiters() {
+  PartitionZnodeWriteBarrier waiters() {
     return waiters;
   }
 
@@ -321,7 +322,7 @@ public final class ControllerDriver
    * Carries out the ZooKeeper writes, broker requests and metadata changes that the controller
    * state machine returned.
    */
-  void execute(ControllerOutput output) {
+  void execute(ControllerEventEffects output) {
     if (stopped) {
       return;
     }

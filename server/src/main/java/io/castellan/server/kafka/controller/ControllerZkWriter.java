@@ -2,12 +2,12 @@ package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerZnodeWrite;
-import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
 import io.castellan.server.kafka.zk.data.PartitionListZnodeFormat;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.kafka.zk.data.ReassignmentZnode;
+import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.zkclient.ZkMultiOperation;
@@ -97,7 +97,7 @@ final class ControllerZkWriter {
     } else if (write instanceof ControllerZnodeWrite.DeleteTopic delete) {
       deleteTopic(delete);
     } else if (write instanceof ControllerZnodeWrite.RemoveDeleteRequest remove) {
-      deleteNode(DeleteTopicZnode.path(remove.topic()), () -> {});
+      deleteNode(TopicDeletionMarkerZnode.path(remove.topic()), () -> {});
     } else if (write instanceof ControllerZnodeWrite.DeletePreferredElectionZnode) {
       deleteNode(PartitionListZnodeFormat.PREFERRED_ELECTION_PATH, () -> {});
     } else if (write instanceof ControllerZnodeWrite.SetReassignments set) {
@@ -281,7 +281,7 @@ final class ControllerZkWriter {
                         EntityConfigZnode.topicPath(topic),
                         () ->
                             deleteNode(
-                                DeleteTopicZnode.path(topic),
+                                TopicDeletionMarkerZnode.path(topic),
                                 () -> listener.onTopicDeleted(topic)))));
   }
 

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.channel.ControllerChannelManager.ResponseListener;
-import io.castellan.server.kafka.controller.core.ControllerOutput;
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -97,7 +97,7 @@ public final class LocalBrokerChannel {
    * Applies the output's LeaderAndIsr updates to this broker's replicas, then publishes the
    * output's metadata change.
    */
-  void applyAndPublish(ControllerOutput output, ResponseListener listener) {
+  void applyAndPublish(ControllerEventEffects output, ResponseListener listener) {
     List<LeaderAndIsrUpdate> localStates =
         output.leaderAndIsrUpdates().getOrDefault(brokerId, List.of());
     ClusterDelta delta = output.delta();
@@ -119,7 +119,7 @@ public final class LocalBrokerChannel {
   }
 
   /** Stops the replicas that an output removes from this broker. */
-  void stopReplicas(ControllerOutput output, ResponseListener listener) {
+  void stopReplicas(ControllerEventEffects output, ResponseListener listener) {
     for (StopReplica stop : output.stopReplicas()) {
       if (stop.brokerId() == brokerId) {
         stopReplica(stop, listener);

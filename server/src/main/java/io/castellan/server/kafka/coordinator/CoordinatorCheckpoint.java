@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.coordinator;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.derived.RebuildableDiskMap;
+import io.castellan.server.derived.DiskBackedByteArrayMap;
 import io.castellan.server.derived.RebuildableKeyValueStore;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,8 +23,8 @@ final class CoordinatorCheckpoint {
   private final CoordinatorLog log;
   private final RebuildableKeyValueStore store;
   private final byte[] name;
-  private final RebuildableDiskMap headers;
-  private final RebuildableDiskMap blocks;
+  private final DiskBackedByteArrayMap headers;
+  private final DiskBackedByteArrayMap blocks;
 
   /** The header of a checkpoint that matches the log. */
   private record Header(LogPrefixFingerprint prefix, int blockCount) {}

@@ -37,7 +37,7 @@ public interface CoordinatorShard {
    * @param pending a live view of the keys written by open transactions
    */
   void onLoaded(
-      int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out);
+      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out);
 
   /** Called after the records of a committed transaction have been {@link #replay replayed}. */
   void onTransactionCommitted(long nowMs);

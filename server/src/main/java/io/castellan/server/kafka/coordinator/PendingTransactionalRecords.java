@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * depend on whether the log was compacted. Non-transactional records must therefore be reported
  * with {@link #onApplied}.
  */
-final class PendingTransactionalRecords implements PendingTransactionalKeys {
+final class PendingTransactionalRecords implements OpenTransactionRecordKeys {
 
   /** The state of a key that open transactions have written. */
   private static final class KeyState {

@@ -51,7 +51,7 @@ public final class ClassicGroupRequestRouter {
           ClassicJoinGroupResult.forError(ErrorCode.UNKNOWN_MEMBER_ID, request.memberId()));
       return;
     }
-    GroupWithOffsets entry = groups.getOrCreate(groupId, nowMs);
+    GroupAndCommittedOffsets entry = groups.getOrCreate(groupId, nowMs);
     if (!(entry.group instanceof ClassicGroup)
         && entry.group.isEmpty()
         && !entry.group.hasPendingMembers()) {
@@ -89,7 +89,8 @@ public final class ClassicGroupRequestRouter {
    * Replaces an empty group of another type with a classic group. The first member to join an empty
    * group determines its type.
    */
-  private void convertToClassicGroup(GroupWithOffsets entry, long nowMs, CoordinatorEffects out) {
+  private void convertToClassicGroup(
+      GroupAndCommittedOffsets entry, long nowMs, CoordinatorEffects out) {
     Group previous = entry.group;
     ClassicGroup successor = groups.classicFactory().create(previous.id(), nowMs);
     successor.replace(previous.tombstones());
@@ -104,7 +105,7 @@ public final class ClassicGroupRequestRouter {
       Consumer<ClassicSyncGroupResult> callback,
       long nowMs,
       CoordinatorEffects out) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null && entry.group instanceof ClassicGroup group) {
       group.sync(request, withRebalanceMetric(group, request, callback), nowMs, out);
       groups.schedule(entry);
@@ -139,7 +140,7 @@ public final class ClassicGroupRequestRouter {
   /** Handles a Heartbeat request; see {@link ClassicGroup#heartbeat}. */
   public ErrorCode heartbeat(
       String groupId, String memberId, @Nullable String instanceId, int generation, long nowMs) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null && entry.group instanceof ClassicGroup group) {
       return group.heartbeat(memberId, instanceId, generation, nowMs);
     }
@@ -159,7 +160,7 @@ public final class ClassicGroupRequestRouter {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorEffects out) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null && entry.group instanceof ClassicGroup group) {
       out.respond(callback, group.leave(memberId, instanceId, nowMs, out));
       metadataBudget.update();

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.common.Group;
@@ -108,7 +108,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> onError,
       long nowMs,
       CoordinatorEffects out) {
-    GroupWithOffsets existing = groups.get(groupId);
+    GroupAndCommittedOffsets existing = groups.get(groupId);
     if (existing != null && type.isInstance(existing.group)) {
       action.run(type.cast(existing.group));
       groups.schedule(existing);
@@ -138,7 +138,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       onError.accept(ErrorCode.GROUP_ID_NOT_FOUND);
       return;
     }
-    GroupWithOffsets entry = groups.put(group);
+    GroupAndCommittedOffsets entry = groups.put(group);
     action.run(group);
     if (!group.hasRecords()) {
       // The new group's first member was rejected, so undo the creation of the group.
@@ -170,13 +170,13 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   /** Returns a group's committed offsets; empty if the group does not exist. */
   public Map<TopicPartition, CommittedOffset> offsets(String groupId) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     return entry == null ? Map.of() : Map.copyOf(entry.offsets);
   }
 
   /** Returns a group's committed offset for one partition, or null. */
   public @Nullable CommittedOffset offset(String groupId, TopicPartition partition) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     return entry == null ? null : entry.offsets.get(partition);
   }
 
@@ -196,7 +196,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   /** Returns the group, or null if it does not exist. */
   public @Nullable Group group(String groupId) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     return entry == null ? null : entry.group;
   }
 
@@ -251,7 +251,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch, PendingTransactionalKeys pendingKeys, long nowMs, CoordinatorEffects out) {
+      int leaderEpoch, OpenTransactionRecordKeys pendingKeys, long nowMs, CoordinatorEffects out) {
     pending.track(pendingKeys);
     replayer.finish(nowMs, out);
     groups.all().forEach(groups::schedule);
@@ -265,7 +265,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onUnloaded(long nowMs, CoordinatorEffects out) {
-    for (GroupWithOffsets entry : groups.all()) {
+    for (GroupAndCommittedOffsets entry : groups.all()) {
       entry.group.close(ErrorCode.NOT_COORDINATOR, nowMs, out);
     }
     groups.clear();

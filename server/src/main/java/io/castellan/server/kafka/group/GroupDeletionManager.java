@@ -54,7 +54,7 @@ final class GroupDeletionManager {
    */
   void deleteGroup(
       String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry == null) {
       out.respond(callback, ErrorCode.GROUP_ID_NOT_FOUND);
       return;
@@ -79,7 +79,10 @@ final class GroupDeletionManager {
   }
 
   private void delete(
-      GroupWithOffsets entry, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+      GroupAndCommittedOffsets entry,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorEffects out) {
     String groupId = entry.group.id();
     Set<TopicPartition> toDelete = new HashSet<>(entry.offsets.keySet());
     pending.find((id, partition) -> id.equals(groupId)).values().forEach(toDelete::addAll);
@@ -118,7 +121,7 @@ final class GroupDeletionManager {
       Consumer<OffsetDeleteResult> callback,
       long nowMs,
       CoordinatorEffects out) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry == null) {
       ErrorCode error =
           groupId.isEmpty() ? ErrorCode.INVALID_GROUP_ID : ErrorCode.GROUP_ID_NOT_FOUND;
@@ -173,7 +176,7 @@ final class GroupDeletionManager {
   }
 
   private void maybeDeleteEmptyClassicGroup(String groupId, long nowMs, CoordinatorEffects out) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null
         && entry.group.kind() == GroupKind.CLASSIC
         && pending.find((id, partition) -> id.equals(groupId)).isEmpty()) {
@@ -186,7 +189,7 @@ final class GroupDeletionManager {
    * recreated during the append.
    */
   private void removeOffsets(String groupId, Collection<TopicPartition> partitions) {
-    GroupWithOffsets entry = groups.get(groupId);
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null) {
       partitions.forEach(entry.offsets::remove);
     }
@@ -209,7 +212,7 @@ final class GroupDeletionManager {
 
   /** Removes all group state for deleted topics, except committed offsets. */
   void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
-    for (GroupWithOffsets entry : groups.all()) {
+    for (GroupAndCommittedOffsets entry : groups.all()) {
       entry.group.onTopicsDeleted(topics, nowMs, out);
       groups.schedule(entry);
     }
@@ -220,7 +223,7 @@ final class GroupDeletionManager {
     Set<TopicPartition> deleted = Set.copyOf(partitions);
     Map<String, List<TopicPartition>> pendingByGroup =
         pending.find((id, partition) -> deleted.contains(partition));
-    for (GroupWithOffsets entry : groups.all()) {
+    for (GroupAndCommittedOffsets entry : groups.all()) {
       Set<TopicPartition> toDelete =
           new HashSet<>(pendingByGroup.getOrDefault(entry.group.id(), List.of()));
       partitions.stream().filter(entry.offsets::containsKey).forEach(toDelete::add);
@@ -239,7 +242,7 @@ final class GroupDeletionManager {
    */
   void cleanupExpiredOffsets(long nowMs, CoordinatorEffects out) {
     Map<String, List<TopicPartition>> pendingByGroup = pending.find((id, partition) -> true);
-    for (GroupWithOffsets entry : groups.all()) {
+    for (GroupAndCommittedOffsets entry : groups.all()) {
       List<TopicPartition> expired = entry.expiredOffsets(options.offsetsRetentionMs(), nowMs);
       List<TopicPartition> pendingPartitions = pendingByGroup.get(entry.group.id());
       if (pendingPartitions != null) {
@@ -255,7 +258,7 @@ final class GroupDeletionManager {
   }
 
   private void deleteExpiredOffsets(
-      GroupWithOffsets entry,
+      GroupAndCommittedOffsets entry,
       List<TopicPartition> expired,
       DeletionCallback callback,
       CoordinatorEffects out) {
@@ -331,7 +334,8 @@ final class GroupDeletionManager {
         .toList();
   }
 
-  private void deleteGroupIfUnused(GroupWithOffsets entry, long nowMs, CoordinatorEffects out) {
+  private void deleteGroupIfUnused(
+      GroupAndCommittedOffsets entry, long nowMs, CoordinatorEffects out) {
     if (entry.isUnused() && groups.remove(entry)) {
       entry.group.close(ErrorCode.UNKNOWN_MEMBER_ID, nowMs, out);
       List<CoordinatorRecord> tombstones = entry.group.tombstones();

@@ -77,7 +77,7 @@ final class GroupRecordReplayer {
                         group -> {
                           // If two groups have the same id, the empty one is left over from an
                           // incomplete deletion.
-                          GroupWithOffsets other = groups.get(group.id());
+                          GroupAndCommittedOffsets other = groups.get(group.id());
                           boolean superseded =
                               group.isEmpty() && other != null && !other.group.isEmpty();
                           if (group.hasRecords() && !superseded) {

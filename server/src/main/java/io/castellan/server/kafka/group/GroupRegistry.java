@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
 final class GroupRegistry {
   private final ClassicGroupFactory classicFactory;
   private final Map<GroupKind, ModernGroup.Factory> factories;
-  private final Map<String, GroupWithOffsets> groups = new HashMap<>();
+  private final Map<String, GroupAndCommittedOffsets> groups = new HashMap<>();
   private final PriorityQueue<TimerEntry> timers = new PriorityQueue<>();
 
-  private record TimerEntry(long timeMs, GroupWithOffsets entry) implements Comparable<TimerEntry> {
+  private record TimerEntry(long timeMs, GroupAndCommittedOffsets entry)
+      implements Comparable<TimerEntry> {
     @Override
     public int compareTo(TimerEntry other) {
       return Long.compare(timeMs, other.timeMs);
@@ -39,17 +40,17 @@ final class GroupRegistry {
     return classicFactory;
   }
 
-  @Nullable GroupWithOffsets get(String groupId) {
+  @Nullable GroupAndCommittedOffsets get(String groupId) {
     return groups.get(groupId);
   }
 
   /**
    * Returns the group's entry, creating an empty classic group to hold offsets if there is none.
    */
-  GroupWithOffsets getOrCreate(String groupId, long nowMs) {
-    GroupWithOffsets entry = groups.get(groupId);
+  GroupAndCommittedOffsets getOrCreate(String groupId, long nowMs) {
+    GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry == null) {
-      entry = new GroupWithOffsets(classicFactory.create(groupId, nowMs));
+      entry = new GroupAndCommittedOffsets(classicFactory.create(groupId, nowMs));
       groups.put(groupId, entry);
     }
     return entry;
@@ -64,10 +65,10 @@ final class GroupRegistry {
   /**
    * Registers a group. It replaces any group with the same id and inherits that group's offsets.
    */
-  GroupWithOffsets put(Group group) {
-    GroupWithOffsets entry = groups.get(group.id());
+  GroupAndCommittedOffsets put(Group group) {
+    GroupAndCommittedOffsets entry = groups.get(group.id());
     if (entry == null) {
-      entry = new GroupWithOffsets(group);
+      entry = new GroupAndCommittedOffsets(group);
       groups.put(group.id(), entry);
     } else {
       entry.group = group;
@@ -91,7 +92,7 @@ final class GroupRegistry {
         new ModernGroup.ShardHandle() {
           @Override
           public void rescheduleTimer() {
-            GroupWithOffsets entry = groups.get(groupId);
+            GroupAndCommittedOffsets entry = groups.get(groupId);
             if (entry != null) {
               schedule(entry);
             }
@@ -105,12 +106,12 @@ final class GroupRegistry {
   }
 
   /** Removes the entry and returns whether it was registered. */
-  boolean remove(GroupWithOffsets entry) {
+  boolean remove(GroupAndCommittedOffsets entry) {
     return groups.remove(entry.group.id(), entry);
   }
 
   /** Returns a copy of all entries, so that the caller can remove groups while iterating. */
-  List<GroupWithOffsets> all() {
+  List<GroupAndCommittedOffsets> all() {
     return List.copyOf(groups.values());
   }
 
@@ -123,11 +124,11 @@ final class GroupRegistry {
    * Schedules the group's timer. Must be called after anything that may have changed its next
    * deadline.
    */
-  void schedule(GroupWithOffsets entry) {
+  void schedule(GroupAndCommittedOffsets entry) {
     schedule(entry, entry.group.wakeAtMs());
   }
 
-  private void schedule(GroupWithOffsets entry, long wakeAtMs) {
+  private void schedule(GroupAndCommittedOffsets entry, long wakeAtMs) {
     if (wakeAtMs < entry.timerDeadlineMs) {
       entry.timerDeadlineMs = wakeAtMs;
       timers.add(new TimerEntry(wakeAtMs, entry));
@@ -144,7 +145,7 @@ final class GroupRegistry {
     TimerEntry due;
     while ((due = timers.peek()) != null && due.timeMs <= nowMs) {
       timers.poll();
-      GroupWithOffsets entry = due.entry;
+      GroupAndCommittedOffsets entry = due.entry;
       if (entry.timerDeadlineMs == due.timeMs) {
         // The deadlines match, so this timer entry is current. An entry with another deadline is
         // stale, because its group has been rescheduled.

@@ -90,7 +90,7 @@ public final class JoinGroupMetadataMemoryLimiter {
     }
 
     private long bytesOf(String groupId) {
-      GroupWithOffsets entry = groups.get(groupId);
+      GroupAndCommittedOffsets entry = groups.get(groupId);
       return entry != null && entry.group instanceof ClassicGroup group ? group.metadataBytes() : 0;
     }
   }

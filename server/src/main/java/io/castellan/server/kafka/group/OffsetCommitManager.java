@@ -81,7 +81,7 @@ final class OffsetCommitManager {
       out.respond(callback, errors);
       return;
     }
-    GroupWithOffsets entry = groups.getOrCreate(groupId, nowMs);
+    GroupAndCommittedOffsets entry = groups.getOrCreate(groupId, nowMs);
     entry.inFlightCommits.add(request);
     CoordinatorEffects.Producer producer = request.producer();
     CoordinatorEffects.CommitCallback whenCommitted =
@@ -113,7 +113,7 @@ final class OffsetCommitManager {
   }
 
   private static OffsetCommitPartitionValidator validateCommit(
-      @Nullable GroupWithOffsets entry, CommitOffsetsRequest request, long nowMs) {
+      @Nullable GroupAndCommittedOffsets entry, CommitOffsetsRequest request, long nowMs) {
     OffsetCommitterIdentity committer = request.committer();
     if (committer.inTransaction()
         && committer.generation() < 0

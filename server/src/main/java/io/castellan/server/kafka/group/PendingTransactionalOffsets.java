@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,10 +15,10 @@ import java.util.function.BiPredicate;
  * by its shard's lane.
  */
 final class PendingTransactionalOffsets {
-  private PendingTransactionalKeys pendingKeys = PendingTransactionalKeys.NONE;
+  private OpenTransactionRecordKeys pendingKeys = OpenTransactionRecordKeys.NONE;
 
   /** Starts tracking the log's open transactions, once the log is loaded. */
-  void track(PendingTransactionalKeys keys) {
+  void track(OpenTransactionRecordKeys keys) {
     pendingKeys = keys;
   }
 

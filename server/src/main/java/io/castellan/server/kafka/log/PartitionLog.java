@@ -69,9 +69,9 @@ public final class PartitionLog {
   private final FollowerLogAppender followerAppender;
   private TopicConfig config;
   private final PartitionLogOffsets offsets;
-  private final SegmentRollAge rollAge;
+  private final JitteredSegmentRollTime rollAge;
   private final long checkpointedHighWatermark;
-  private PartitionLogCallbacks owner = PartitionLogCallbacks.NONE;
+  private PartitionLogEventListener owner = PartitionLogEventListener.NONE;
   private boolean staged;
 
   /** Whether indexes and producer state still describe records that a truncation has removed. */
@@ -115,7 +115,7 @@ public final class PartitionLog {
     this.offsets =
         new PartitionLogOffsets(
             loaded.logStartOffset(), loaded.logEndOffset(), loaded.highWatermark());
-    this.rollAge = new SegmentRollAge(topicPartition, config);
+    this.rollAge = new JitteredSegmentRollTime(topicPartition, config);
     this.checkpointedHighWatermark = loaded.highWatermark();
     this.verifying = segments.active().verification() != null;
     this.lastCheckedEndOffset = offsets.logEndOffset;
@@ -160,7 +160,7 @@ public final class PartitionLog {
   }
 
   /** Sets the partition that owns the log. */
-  public void setOwner(PartitionLogCallbacks partition) {
+  public void setOwner(PartitionLogEventListener partition) {
     owner = partition;
   }
 
@@ -707,7 +707,7 @@ public final class PartitionLog {
    *
    * @return false, with the log unchanged, if a source has since been deleted or truncated
    */
-  public boolean replaceSegments(CompactedSegmentGroup cleaned, long nowMs) {
+  public boolean replaceSegments(CompactedSegmentReplacement cleaned, long nowMs) {
     prepareForChange();
     if (closed
         || cleaned.truncationCount() != offsets.truncationCount
@@ -729,7 +729,7 @@ public final class PartitionLog {
    * @return false if the log was truncated or moved meanwhile, so that the range may hold different
    *     records
    */
-  public boolean onCleaned(CompactionPass compaction) {
+  public boolean onCleaned(CompactionPassResult compaction) {
     prepareForChange();
     if (!compaction.isFor(this) || compaction.truncationCount() != offsets.truncationCount) {
       return false;

@@ -92,7 +92,7 @@ final class PartitionLogFlusher {
   }
 
   void onTruncate(long endOffset) {
-    LogRecoveryStartMarkFile.delete(directory);
+    MidSegmentRecoveryPointFile.delete(directory);
     markedSegment = -1;
     recoveryPoint = Math.min(recoveryPoint, endOffset);
     // The fsync task in flight does not cover records appended after this truncation, so it must
@@ -121,7 +121,7 @@ final class PartitionLogFlusher {
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();
-      new LogRecoveryStartMarkFile(
+      new MidSegmentRecoveryPointFile(
               endOffset, epochs.entriesBefore(endOffset), List.copyOf(producers.all()))
           .write(directory, HostCrashDetector.currentBootId());
       return true;

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Loads a partition directory after any kind of shutdown. It cleans up leftover files and, after an
  * unclean shutdown, scans the unflushed batches to rebuild the indexes, leader epochs and producer
  * state. After a process crash without a reboot, usually only the batches after the {@link
- * LogRecoveryStartMarkFile} are scanned.
+ * MidSegmentRecoveryPointFile} are scanned.
  *
  * <p>A torn batch at the end of the log is normal after a crash and is truncated with a warning.
  * Zeroed pages at or after the recovery point indicate a power loss; the log is truncated there and
@@ -111,7 +111,7 @@ public final class PartitionLogRecovery {
   private @Nullable ProducerStateManager producersAtEnd;
 
   /**
-   * Whether recovery resumed from the offset and state saved in {@link LogRecoveryStartMarkFile}
+   * Whether recovery resumed from the offset and state saved in {@link MidSegmentRecoveryPointFile}
    * instead of scanning the whole segment.
    */
   private boolean resumedFromMark;
@@ -389,17 +389,17 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Scans the active segment from the offset saved in {@link LogRecoveryStartMarkFile}, provided
+   * Scans the active segment from the offset saved in {@link MidSegmentRecoveryPointFile}, provided
    * the host has not rebooted since that file was written. Returns the log end offset, or -1 if the
    * file is missing or unusable.
    */
   private long recoverFromMark() {
     int last = segments.size() - 1;
     LogSegment active = segments.get(last);
-    LogRecoveryStartMarkFile mark =
+    MidSegmentRecoveryPointFile mark =
         checkpoints.hostCrashed
             ? null
-            : LogRecoveryStartMarkFile.read(directory, HostCrashDetector.currentBootId());
+            : MidSegmentRecoveryPointFile.read(directory, HostCrashDetector.currentBootId());
     int position = mark == null ? -1 : positionOf(mark, active);
     if (mark == null || position < 0) {
       return -1;
@@ -423,7 +423,7 @@ public final class PartitionLogRecovery {
    * is stale, for example because Apache Kafka, which ignores the file that stores it, truncated
    * the log and appended records of a later epoch.
    */
-  private int positionOf(LogRecoveryStartMarkFile mark, LogSegment active) {
+  private int positionOf(MidSegmentRecoveryPointFile mark, LogSegment active) {
     SegmentIndexes indexes = active.indexes();
     if (mark.offset() <= active.baseOffset()
         || !active.hasFiles()

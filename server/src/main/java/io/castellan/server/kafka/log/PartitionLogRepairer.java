@@ -30,7 +30,7 @@ final class PartitionLogRepairer {
   private final Path directory;
   private final LogSegments segments;
   private final TopicConfig config;
-  private final PartitionLogCallbacks owner;
+  private final PartitionLogEventListener owner;
   private final long endOffset;
   private final Runnable publish;
 
@@ -42,7 +42,7 @@ final class PartitionLogRepairer {
   PartitionLogRepairer(
       PartitionLog partitionLog,
       LogSegments segments,
-      PartitionLogCallbacks owner,
+      PartitionLogEventListener owner,
       Runnable publish) {
     this.partition = partitionLog.topicPartition();
     this.directory = partitionLog.directory();
@@ -69,7 +69,7 @@ final class PartitionLogRepairer {
           "directory={}",
           directory);
     }
-    LogRecoveryStartMarkFile.delete(directory);
+    MidSegmentRecoveryPointFile.delete(directory);
 
     LogSegment active = segments.active();
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {

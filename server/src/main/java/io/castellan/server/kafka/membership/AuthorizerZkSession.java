@@ -11,7 +11,7 @@ import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
@@ -37,7 +37,8 @@ public final class AuthorizerZkSession implements AutoCloseable {
   private boolean closed;
 
   /** Starts connecting to ZooKeeper. */
-  public AuthorizerZkSession(ZooKeeperConnect connect, ZkEndpoints servers, Lane lane) {
+  public AuthorizerZkSession(
+      ZooKeeperConnect connect, ZkServerAddressesAndTransport servers, Lane lane) {
     this.connect = connect;
     this.address = servers.description() + connect.chroot();
     this.lane = lane;

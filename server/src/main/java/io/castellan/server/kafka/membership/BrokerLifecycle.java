@@ -23,7 +23,7 @@ import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
@@ -75,7 +75,7 @@ public final class BrokerLifecycle implements AutoCloseable {
 
   private BrokerLifecycle(
       BrokerMembershipConfig membershipConfig,
-      ZkEndpoints servers,
+      ZkServerAddressesAndTransport servers,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       @Nullable Path sessionFile) {
@@ -112,7 +112,7 @@ public final class BrokerLifecycle implements AutoCloseable {
    */
   public static BrokerLifecycle connect(
       BrokerMembershipConfig membershipConfig,
-      ZkEndpoints servers,
+      ZkServerAddressesAndTransport servers,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       @Nullable Path sessionFile) {

@@ -20,7 +20,7 @@ public final class MetadataCache {
   public static final long NO_TIMEOUT_MS = Long.MAX_VALUE >> 24;
 
   private final Lane lane;
-  private final ClusterImageWaiters imageWaiters;
+  private final ClusterImageConditionCallbacks imageWaiters;
   private final Consumer<ClusterImage> onPublished;
   private volatile ClusterImage image = ClusterImage.empty("");
   private volatile int brokerId = -1;
@@ -32,7 +32,7 @@ public final class MetadataCache {
    */
   MetadataCache(Lane lane, Consumer<ClusterImage> onPublished) {
     this.lane = lane;
-    this.imageWaiters = new ClusterImageWaiters(lane);
+    this.imageWaiters = new ClusterImageConditionCallbacks(lane);
     this.onPublished = onPublished;
   }
 

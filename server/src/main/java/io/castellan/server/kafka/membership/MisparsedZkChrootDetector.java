@@ -9,8 +9,8 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkEndpoints;
 import io.castellan.server.zkclient.ZkResult;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
@@ -45,7 +45,7 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
    * @throws BrokerClusterJoinException if ZooKeeper does not respond within the connection timeout
    */
   public static BrokerConfig resolveChroot(
-      BrokerConfig config, Function<NettyTransport, ZkEndpoints> zooKeeper)
+      BrokerConfig config, Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper)
       throws InterruptedException {
     BrokerConfig literal = config.withLiteralChroot();
     if (literal == null) {
@@ -73,8 +73,8 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
     return literal;
   }
 
-  private @Nullable String clusterId(ZkEndpoints servers, ZooKeeperConnect connect)
-      throws InterruptedException {
+  private @Nullable String clusterId(
+      ZkServerAddressesAndTransport servers, ZooKeeperConnect connect) throws InterruptedException {
     ZkClientSettings settings =
         new ZkClientSettings("", connect.sessionTimeoutMs())
             .withLogin(ZkClientSaslLoginLoader.find());

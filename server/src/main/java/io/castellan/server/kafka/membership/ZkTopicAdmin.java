@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ControllerDriver;
-import io.castellan.server.kafka.zk.data.DeleteTopicZnode;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
+import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
@@ -253,7 +253,7 @@ public final class ZkTopicAdmin {
     lane.execute(
         () ->
             znodes.create(
-                DeleteTopicZnode.path(topic),
+                TopicDeletionMarkerZnode.path(topic),
                 null,
                 CreateMode.PERSISTENT,
                 result ->

@@ -11,8 +11,8 @@ import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.InputShutdownEvent;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.castellan.server.net.ResponseQueue;
-import io.castellan.server.net.ResponseSlot;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -86,7 +86,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
   private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
   private final StartupGate startupGate;
-  private final HalfClosedConnectionRebalanceTimer rebalanceTimer;
+  private final HalfClosedJoinSyncTimeout rebalanceTimer;
   private boolean inputDrained;
 
   /**
@@ -97,7 +97,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private @Nullable String lastClientId;
   private boolean closing;
   private final RequestQuotaTimeMeter requestTimeMeter;
-  private final SocketReadPauseCounter pauses;
+  private final ConnectionMuteRefCount pauses;
   private boolean waitingForProduceMemory;
   private boolean sentOtherRequest;
   private ClientConnectionCounts.@Nullable CountKey countKey;
@@ -120,12 +120,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
-    this.rebalanceTimer = new HalfClosedConnectionRebalanceTimer(codecs);
+    this.rebalanceTimer = new HalfClosedJoinSyncTimeout(codecs);
     this.listenerContext = listenerContext;
     this.produceLimiter = listenerContext.produceLimiter();
     this.startupGate = listenerContext.startupGate();
     this.requestTimeMeter = new RequestQuotaTimeMeter(listenerContext.quotas());
-    this.pauses = new SocketReadPauseCounter(responses);
+    this.pauses = new ConnectionMuteRefCount(responses);
     this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
   }
 
@@ -268,7 +268,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       context.setSoftware(countKey.software());
     }
     Codec<R> codec = codecs.of(binding.responseType(), header.apiVersion());
-    ResponseSlot responseSlot =
+    OneShotResponseHandle responseSlot =
         responses.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
     rebalanceTimer.onRequest(ctx.channel(), header, request, responseSlot);
     KafkaConnectionResponder<R> responder =
@@ -405,7 +405,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             -1,
             List.of(),
             false);
-    ResponseSlot responseSlot = responses.next();
+    OneShotResponseHandle responseSlot = responses.next();
     responseSlot.send(
         OutboundFrame.response(
             ctx.alloc(),

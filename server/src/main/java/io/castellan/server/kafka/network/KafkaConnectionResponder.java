@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
-import io.castellan.server.net.ResponseSlot;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -24,7 +24,7 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
   private final RequestContext context;
   private final Codec<R> codec;
   private final ByteBufAllocator allocator;
-  private final ResponseSlot responseSlot;
+  private final OneShotResponseHandle responseSlot;
   private final ConcurrentSummaryMetric latency;
   private final IntConsumer throttler;
   private final long startNanos = System.nanoTime();
@@ -40,7 +40,7 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
       RequestContext context,
       Codec<R> codec,
       ByteBufAllocator allocator,
-      ResponseSlot responseSlot,
+      OneShotResponseHandle responseSlot,
       ConcurrentSummaryMetric latency,
       IntConsumer throttler) {
     this.latency = latency;

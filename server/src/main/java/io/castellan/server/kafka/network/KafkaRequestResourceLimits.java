@@ -147,7 +147,7 @@ public record KafkaRequestResourceLimits(
 
   /**
    * Returns the error message for a request that is too large according to {@link
-   * GroupIdMemoryEstimator}.
+   * GroupIdHeapUsageEstimator}.
    */
   String repeatedGroupIdMessage() {
     return limitMessage(

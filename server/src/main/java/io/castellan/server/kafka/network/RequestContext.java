@@ -107,7 +107,7 @@ public final class RequestContext {
       throw new RequestLimitExceededException(KafkaRequestResourceLimits.describe(e), false);
     }
     long fieldBytes =
-        reader.copiedBytes() + GroupIdMemoryEstimator.extraBytes(request, reader.entries());
+        reader.copiedBytes() + GroupIdHeapUsageEstimator.extraBytes(request, reader.entries());
     if (fieldBytes > limits.forApi(api()).maxCopiedBytes()) {
       throw new RequestLimitExceededException(limits.repeatedGroupIdMessage(), false);
     }

@@ -125,7 +125,7 @@ public final class LogDirectories implements AutoCloseable {
         missing.size(),
         missing.entrySet().stream().limit(10).toList());
     try {
-      MissingReplicaLogGuard.recordPossiblyLost(directory, missing.keySet());
+      LostLogRecreationGuard.recordPossiblyLost(directory, missing.keySet());
       directory.markPossibleDataLoss();
     } catch (StorageException e) {
       log.warn(
@@ -251,7 +251,7 @@ public final class LogDirectories implements AutoCloseable {
     for (LogDirectory directory : online()) {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
-        MissingReplicaLogGuard.recordPossiblyLost(directory, assigned);
+        LostLogRecreationGuard.recordPossiblyLost(directory, assigned);
         // Persist the possible-data-loss flag, because at the next startup the directory will no
         // longer look like a new disk.
         directory.markPossibleDataLoss();

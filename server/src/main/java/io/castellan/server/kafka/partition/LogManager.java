@@ -45,7 +45,8 @@ public final class LogManager implements AutoCloseable {
   private final LogDirCheckpointWriter checkpoints;
   private final Map<Lane, StorageLane> storageLanes = new HashMap<>();
   private final Map<LogDirectory, DiskSpaceMonitor> diskSpaceMonitors = new ConcurrentHashMap<>();
-  private final StaleLogCheckpointTracker deletedLogs = new StaleLogCheckpointTracker();
+  private final DeletedLogCheckpointEntryTracker deletedLogs =
+      new DeletedLogCheckpointEntryTracker();
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
 
   /**
@@ -90,7 +91,7 @@ public final class LogManager implements AutoCloseable {
     return checkpoints;
   }
 
-  StaleLogCheckpointTracker deletedLogs() {
+  DeletedLogCheckpointEntryTracker deletedLogs() {
     return deletedLogs;
   }
 

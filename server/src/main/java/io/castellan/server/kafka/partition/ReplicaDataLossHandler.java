@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.log.PartitionLog;
-import io.castellan.server.kafka.log.PartitionLogCallbacks;
+import io.castellan.server.kafka.log.PartitionLogEventListener;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
@@ -20,7 +20,7 @@ import org.slf4j.event.Level;
  * error until the controller removes it from the ISR, truncates its log at the first lost offset,
  * and fetches the rest again. If it is the only ISR member, it continues with the gap.
  */
-final class ReplicaDataLossHandler implements PartitionLogCallbacks {
+final class ReplicaDataLossHandler implements PartitionLogEventListener {
   private static final Logger log = LoggerFactory.getLogger(ReplicaDataLossHandler.class);
   private static final long NONE_LOST = Long.MAX_VALUE;
   private static final long REPORT_INTERVAL_MS = 5_000;
@@ -47,7 +47,7 @@ final class ReplicaDataLossHandler implements PartitionLogCallbacks {
   }
 
   /** Sets the directory that holds the log and returns this handler. */
-  PartitionLogCallbacks withDirectory(LogDirectory logDirectory) {
+  PartitionLogEventListener withDirectory(LogDirectory logDirectory) {
     directory = logDirectory;
     return this;
   }

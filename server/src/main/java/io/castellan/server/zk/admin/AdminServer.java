@@ -98,7 +98,8 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
 
   private void handleListing(HttpRequestContext call) {
     switch (call.method()) {
-      case "GET", "HEAD" -> call.respond(CommandResponse.OK, "text/html;charset=utf-8", listing());
+      case "GET", "HEAD" ->
+          call.respond(AdminServerCommandResponse.OK, "text/html;charset=utf-8", listing());
       default -> rejectMethod(call);
     }
   }
@@ -122,7 +123,7 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
       }
     }
     if (command == null) {
-      respond(call, name, CommandResponse.error("Unknown command: " + name));
+      respond(call, name, AdminServerCommandResponse.error("Unknown command: " + name));
     } else if (!command.method().equals(call.method().equals("HEAD") ? "GET" : call.method())) {
       rejectMethod(call);
     } else if (command.requiresServing()) {
@@ -132,10 +133,11 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
             if (serving) {
               dispatch(call, command);
             } else {
-              respond(call, name, CommandResponse.error(ZkAdminCommandContext.NOT_SERVING));
+              respond(
+                  call, name, AdminServerCommandResponse.error(ZkAdminCommandContext.NOT_SERVING));
             }
           },
-          () -> respond(call, name, CommandResponse.failed()));
+          () -> respond(call, name, AdminServerCommandResponse.failed()));
     } else {
       dispatch(call, command);
     }
@@ -157,7 +159,8 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
    */
   private static void rejectMethod(HttpRequestContext call) {
     switch (call.method()) {
-      case "OPTIONS" -> call.respond(CommandResponse.OK, null, Map.of("Allow", ALLOW), "");
+      case "OPTIONS" ->
+          call.respond(AdminServerCommandResponse.OK, null, Map.of("Allow", ALLOW), "");
       case "TRACE" -> call.respond(AdminServerAuthorizer.FORBIDDEN, null, "");
       default -> call.respond(METHOD_NOT_ALLOWED, null, Map.of("Allow", ALLOW), "");
     }
@@ -174,7 +177,7 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
       respond(
           call,
           command.name(),
-          CommandResponse.error(
+          AdminServerCommandResponse.error(
               SERVICE_UNAVAILABLE,
               "Too many concurrent requests: "
                   + MAX_LARGE_RESPONSES_IN_FLIGHT
@@ -202,7 +205,8 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
             respond(
                 call,
                 command.name(),
-                CommandResponse.error(AdminServerAuthorizer.FORBIDDEN, "Not authorized"));
+                AdminServerCommandResponse.error(
+                    AdminServerAuthorizer.FORBIDDEN, "Not authorized"));
           }
         });
   }
@@ -211,7 +215,8 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
     command.action().run(call, response -> respond(call, command.name(), response));
   }
 
-  private static void respond(HttpRequestContext call, String name, CommandResponse response) {
+  private static void respond(
+      HttpRequestContext call, String name, AdminServerCommandResponse response) {
     Path file = response.file();
     if (file != null) {
       call.respondWithFile("application/octet-stream", response.headers(), file);

@@ -75,8 +75,8 @@ public final class AdminServerAuthorizer {
   }
 
   /** Returns the 401 response for a caller that failed to authenticate. */
-  CommandResponse unauthorizedResponse(HttpRequestContext call) {
-    return CommandResponse.error(
+  AdminServerCommandResponse unauthorizedResponse(HttpRequestContext call) {
+    return AdminServerCommandResponse.error(
         UNAUTHORIZED,
         call.header(AUTHORIZATION) == null
             ? "Auth info is missing for the command"

@@ -31,7 +31,7 @@ record AdminServerCommand(
      * @param call supplies the parameters and the body; the action must not respond to it directly
      * @param response receives the response, on whichever thread produced it
      */
-    void run(HttpRequestContext call, Consumer<CommandResponse> response);
+    void run(HttpRequestContext call, Consumer<AdminServerCommandResponse> response);
   }
 
   static AdminServerCommand get(List<String> names, Action action) {

@@ -6,7 +6,7 @@ import static io.castellan.server.zk.admin.AdminServerCommand.large;
 import io.castellan.server.zk.request.ZkConnectionStats;
 import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.server.zk.session.TrackedZkSession;
-import io.castellan.server.zk.tree.ServerWatcher;
+import io.castellan.server.zk.tree.ServerSideZnodeWatcher;
 import io.castellan.zk.protocol.jute.JuteNullStringMarker;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,7 +36,7 @@ final class AdminServerConnectionCommands {
 
   private AdminServerCommand.Action onLane(Supplier<Map<String, @Nullable Object>> fields) {
     return (call, response) ->
-        context.readOnLane(() -> CommandResponse.fromQuery(fields), response);
+        context.readOnLane(() -> AdminServerCommandResponse.fromQuery(fields), response);
   }
 
   private Map<String, @Nullable Object> resetConnectionStats() {
@@ -149,7 +149,7 @@ final class AdminServerConnectionCommands {
     return fields;
   }
 
-  private static Long sessionIdOf(ServerWatcher watcher) {
+  private static Long sessionIdOf(ServerSideZnodeWatcher watcher) {
     TrackedZkSession session = ((ZkServerConnectionState) watcher).session();
     return session == null ? 0L : session.id();
   }

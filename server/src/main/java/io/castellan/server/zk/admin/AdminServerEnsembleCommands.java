@@ -40,8 +40,8 @@ final class AdminServerEnsembleCommands {
                 context.readOnLane(
                     () ->
                         context.ensemble().isReadOnly()
-                            ? CommandResponse.error(NOT_INITIALIZED)
-                            : CommandResponse.fromQuery(this::leader),
+                            ? AdminServerCommandResponse.error(NOT_INITIALIZED)
+                            : AdminServerCommandResponse.fromQuery(this::leader),
                     response)),
         get(List.of("observers", "obsr"), onLane(this::observers)),
         get(List.of("observer_connection_stat_reset", "orst"), onLane(this::resetObserverStats)),
@@ -51,7 +51,7 @@ final class AdminServerEnsembleCommands {
 
   private AdminServerCommand.Action onLane(Supplier<Map<String, @Nullable Object>> fields) {
     return (call, response) ->
-        context.readOnLane(() -> CommandResponse.fromQuery(fields), response);
+        context.readOnLane(() -> AdminServerCommandResponse.fromQuery(fields), response);
   }
 
   private Map<String, @Nullable Object> leader() {

@@ -67,13 +67,13 @@ public final class AdminServerSnapshotCommands {
         AdminServerCommand.privileged(List.of("restore", "rest"), "POST", this::restore));
   }
 
-  private void snapshot(HttpRequestContext call, Consumer<CommandResponse> response) {
+  private void snapshot(HttpRequestContext call, Consumer<AdminServerCommandResponse> response) {
     if (!config.snapshotEnabled()) {
       response.accept(
-          CommandResponse.error(SERVICE_UNAVAILABLE, "admin.snapshot.enabled is false"));
+          AdminServerCommandResponse.error(SERVICE_UNAVAILABLE, "admin.snapshot.enabled is false"));
     } else if (!snapshotLimit.tryAcquire()) {
       metrics.onSnapshotRateLimited();
-      response.accept(CommandResponse.error(TOO_MANY_REQUESTS, null));
+      response.accept(AdminServerCommandResponse.error(TOO_MANY_REQUESTS, null));
     } else if (!zxidInSnapshots) {
       metrics.onSnapshotFailed();
       response.accept(lastZxidDisabledError());
@@ -95,11 +95,11 @@ public final class AdminServerSnapshotCommands {
     }
   }
 
-  private CommandResponse snapshotResponse(
+  private AdminServerCommandResponse snapshotResponse(
       HttpRequestContext call, long zxid, @Nullable Path file) {
     if (file == null) {
       metrics.onSnapshotFailed();
-      return CommandResponse.error(
+      return AdminServerCommandResponse.error(
           INTERNAL_SERVER_ERROR, "Failed to write the snapshot; see the server log");
     }
     Map<String, String> headers = new LinkedHashMap<>();
@@ -113,20 +113,25 @@ public final class AdminServerSnapshotCommands {
           file,
           e);
       metrics.onSnapshotFailed();
-      return CommandResponse.error(
+      return AdminServerCommandResponse.error(
           INTERNAL_SERVER_ERROR, "Failed to read the snapshot file; see the server log");
     }
     boolean streaming = !"false".equalsIgnoreCase(call.parameter("streaming"));
-    return new CommandResponse(
-        CommandResponse.OK, new LinkedHashMap<>(), null, headers, streaming ? file : null);
+    return new AdminServerCommandResponse(
+        AdminServerCommandResponse.OK,
+        new LinkedHashMap<>(),
+        null,
+        headers,
+        streaming ? file : null);
   }
 
-  private void restore(HttpRequestContext call, Consumer<CommandResponse> response) {
+  private void restore(HttpRequestContext call, Consumer<AdminServerCommandResponse> response) {
     if (!config.restoreEnabled()) {
-      response.accept(CommandResponse.error(SERVICE_UNAVAILABLE, "admin.restore.enabled is false"));
+      response.accept(
+          AdminServerCommandResponse.error(SERVICE_UNAVAILABLE, "admin.restore.enabled is false"));
     } else if (!restoreLimit.tryAcquire()) {
       metrics.onRestoreRateLimited();
-      response.accept(CommandResponse.error(TOO_MANY_REQUESTS, null));
+      response.accept(AdminServerCommandResponse.error(TOO_MANY_REQUESTS, null));
     } else if (!zxidInSnapshots) {
       metrics.onRestoreFailed();
       response.accept(lastZxidDisabledError());
@@ -135,17 +140,17 @@ public final class AdminServerSnapshotCommands {
     }
   }
 
-  private CommandResponse restoreResponse(ZkSnapshotRestorer.RestoreResult outcome) {
+  private AdminServerCommandResponse restoreResponse(ZkSnapshotRestorer.RestoreResult outcome) {
     if (outcome.error() == null) {
-      return CommandResponse.of("last_zxid", outcome.zxid());
+      return AdminServerCommandResponse.of("last_zxid", outcome.zxid());
     }
     metrics.onRestoreFailed();
-    return CommandResponse.error(
+    return AdminServerCommandResponse.error(
         outcome.emptyBody() ? BAD_REQUEST : INTERNAL_SERVER_ERROR, outcome.error());
   }
 
-  private static CommandResponse lastZxidDisabledError() {
-    return CommandResponse.error(
+  private static AdminServerCommandResponse lastZxidDisabledError() {
+    return AdminServerCommandResponse.error(
         INTERNAL_SERVER_ERROR, "serializeLastProcessedZxid.enabled is false");
   }
 }

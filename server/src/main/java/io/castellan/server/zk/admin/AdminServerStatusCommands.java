@@ -80,7 +80,7 @@ final class AdminServerStatusCommands {
             List.of("leader", "lead"),
             (call, response) ->
                 response.accept(
-                    CommandResponse.error(AdminServerEnsembleCommands.NOT_INITIALIZED))),
+                    AdminServerCommandResponse.error(AdminServerEnsembleCommands.NOT_INITIALIZED))),
         get(List.of("observers", "obsr"), inline(AdminServerStatusCommands::observers)),
         get(List.of("observer_connection_stat_reset", "orst"), inline(LinkedHashMap::new)),
         get(List.of("voting_view"), inline(() -> singleField("current_config", Map.of()))),
@@ -88,17 +88,19 @@ final class AdminServerStatusCommands {
   }
 
   private static AdminServerCommand.Action inline(Supplier<Map<String, @Nullable Object>> fields) {
-    return (call, response) -> response.accept(CommandResponse.fromQuery(fields));
+    return (call, response) -> response.accept(AdminServerCommandResponse.fromQuery(fields));
   }
 
   private AdminServerCommand.Action background(Supplier<Map<String, @Nullable Object>> fields) {
     return (call, response) ->
-        context.background().execute(() -> response.accept(CommandResponse.fromQuery(fields)));
+        context
+            .background()
+            .execute(() -> response.accept(AdminServerCommandResponse.fromQuery(fields)));
   }
 
   private AdminServerCommand.Action onLane(Supplier<Map<String, @Nullable Object>> fields) {
     return (call, response) ->
-        context.readOnLane(() -> CommandResponse.fromQuery(fields), response);
+        context.readOnLane(() -> AdminServerCommandResponse.fromQuery(fields), response);
   }
 
   /**
@@ -109,11 +111,12 @@ final class AdminServerStatusCommands {
       Supplier<Map<String, @Nullable Object>> fields) {
     return (call, response) ->
         context.readOnLane(
-            () -> CommandResponse.fromQuery(fields),
+            () -> AdminServerCommandResponse.fromQuery(fields),
             result ->
                 response.accept(
                     result.error() == null
-                        ? CommandResponse.fromQuery(() -> addDirectorySizes(result.fields()))
+                        ? AdminServerCommandResponse.fromQuery(
+                            () -> addDirectorySizes(result.fields()))
                         : result));
   }
 
@@ -130,18 +133,20 @@ final class AdminServerStatusCommands {
     return fields;
   }
 
-  private void setTraceMask(HttpRequestContext call, Consumer<CommandResponse> response) {
+  private void setTraceMask(
+      HttpRequestContext call, Consumer<AdminServerCommandResponse> response) {
     String maskParameter = call.parameter("traceMask");
     if (maskParameter == null) {
-      response.accept(CommandResponse.error("setTraceMask requires long traceMask argument"));
+      response.accept(
+          AdminServerCommandResponse.error("setTraceMask requires long traceMask argument"));
       return;
     }
     try {
       long mask = context.traceMask().set(Long.parseLong(maskParameter));
-      response.accept(CommandResponse.of("tracemask", mask));
+      response.accept(AdminServerCommandResponse.of("tracemask", mask));
     } catch (NumberFormatException e) {
       response.accept(
-          CommandResponse.error(
+          AdminServerCommandResponse.error(
               "setTraceMask requires long traceMask argument, got " + maskParameter));
     }
   }
@@ -180,7 +185,7 @@ final class AdminServerStatusCommands {
    * Runs {@code monitor}. It is the only command for which Apache ZooKeeper returns status 500
    * without a quorum.
    */
-  private void monitor(HttpRequestContext call, Consumer<CommandResponse> response) {
+  private void monitor(HttpRequestContext call, Consumer<AdminServerCommandResponse> response) {
     context.query(
         () ->
             context.isServing()
@@ -190,13 +195,13 @@ final class AdminServerStatusCommands {
             response.accept(
                 result
                     .map(AdminServerStatusCommands::monitorFields)
-                    .map(CommandResponse::of)
+                    .map(AdminServerCommandResponse::of)
                     .orElseGet(
                         () ->
-                            CommandResponse.error(
-                                CommandResponse.INTERNAL_SERVER_ERROR,
+                            AdminServerCommandResponse.error(
+                                AdminServerCommandResponse.INTERNAL_SERVER_ERROR,
                                 ZkAdminCommandContext.NOT_SERVING))),
-        () -> response.accept(CommandResponse.failed()));
+        () -> response.accept(AdminServerCommandResponse.failed()));
   }
 
   private static Map<String, @Nullable Object> monitorFields(MntrMetricsSnapshot result) {

@@ -4,7 +4,7 @@ import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.zk.request.ZkServerConnectionRegistry;
 import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.server.zk.session.TrackedZkSession;
-import io.castellan.server.zk.tree.ServerWatcher;
+import io.castellan.server.zk.tree.ServerSideZnodeWatcher;
 import io.castellan.server.zk.tree.WatchManager;
 import io.castellan.zk.protocol.jute.JuteNullStringMarker;
 
@@ -51,7 +51,7 @@ final class FourLetterWatchFormatter {
     watches.forEachDataPath(
         (path, watchers) -> {
           text.append(LogMessageEscaper.escape(JuteNullStringMarker.printable(path))).append('\n');
-          for (ServerWatcher watcher : watchers) {
+          for (ServerSideZnodeWatcher watcher : watchers) {
             text.append('\t').append(sessionOf((ZkServerConnectionState) watcher)).append('\n');
           }
         });

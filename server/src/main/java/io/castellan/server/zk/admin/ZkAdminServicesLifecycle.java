@@ -5,7 +5,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooMonitoring;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ResourceStack;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
@@ -31,7 +31,7 @@ public final class ZkAdminServicesLifecycle implements AutoCloseable {
 
   private final ZkAdminCommandContext context;
   private final NettyTransport transport;
-  private final ResourceStack resources = new ResourceStack();
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private @Nullable AdminServer adminServer;
   private @Nullable ZkPrometheusEndpoint prometheus;
 

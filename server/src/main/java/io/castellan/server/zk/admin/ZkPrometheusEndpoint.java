@@ -61,7 +61,7 @@ public final class ZkPrometheusEndpoint implements HttpRequestHandler, AutoClose
           context.query(
               context::readMetrics,
               reading -> respond(call, reading),
-              () -> call.respond(CommandResponse.INTERNAL_SERVER_ERROR, null, ""));
+              () -> call.respond(AdminServerCommandResponse.INTERNAL_SERVER_ERROR, null, ""));
       default -> call.respond(METHOD_NOT_ALLOWED, null, "");
     }
   }

@@ -7,7 +7,7 @@ import io.castellan.server.zk.metrics.ZnodeNamespaceByteMetrics;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.request.ZkServerConnectionRegistry;
-import io.castellan.server.zk.tree.ZnodeNamespaceQuotaTotals;
+import io.castellan.server.zk.tree.ZnodeNamespaceQuotaMetrics;
 import io.castellan.server.zk.zab.ConnectedLearnerRegistry;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import io.castellan.server.zk.zab.ZabObserverRole;
@@ -48,9 +48,9 @@ public final class ZkServerGauges {
     registry.gauge("local_sessions", () -> ensemble.sessions().localCount());
     registry.gauge(
         "connection_drop_probability", () -> clients.connectionThrottle().dropProbability());
-    Supplier<ZnodeNamespaceQuotaTotals> quotas =
+    Supplier<ZnodeNamespaceQuotaMetrics> quotas =
         () ->
-            ZnodeNamespaceQuotaTotals.of(
+            ZnodeNamespaceQuotaMetrics.of(
                 ensemble.tree().image(), ZnodeNamespaceByteMetrics.MAX_NAMESPACES);
     registry.gaugeSet("quota_count_limit_per_namespace", () -> quotas.get().countLimits());
     registry.gaugeSet("quota_bytes_limit_per_namespace", () -> quotas.get().bytesLimits());

@@ -50,7 +50,7 @@ public final class ZkWritePipeline {
   /** Zab actions waiting to be executed, possibly behind a disk operation. */
   private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
-  private @Nullable ConnectedClients clients;
+  private @Nullable ZkClientConnectionsView clients;
   private @Nullable QuorumZabActionExecutor actionExecutor;
   private @Nullable QuorumPeerMonitoringView peerView;
   private boolean executingActions;
@@ -88,7 +88,7 @@ public final class ZkWritePipeline {
    * Sets the client connections, which are created after the pipeline. Must be called before the
    * lane starts.
    */
-  public void setClients(ConnectedClients clients) {
+  public void setClients(ZkClientConnectionsView clients) {
     this.clients = clients;
   }
 

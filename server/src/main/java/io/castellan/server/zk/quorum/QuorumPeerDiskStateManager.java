@@ -3,7 +3,7 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
-import io.castellan.server.zk.store.QuorumPeerStore;
+import io.castellan.server.zk.store.QuorumEpochAndSyncStorage;
 import io.castellan.server.zk.store.TxnLogDiffSyncSource;
 import io.castellan.server.zk.store.ZabEpochFiles;
 import io.castellan.server.zk.tree.ZkSnapshotState;
@@ -24,7 +24,7 @@ public final class QuorumPeerDiskStateManager {
 
   private final ZkWritePipeline pipeline;
   private final Lane snapshotLane;
-  private final QuorumPeerStore store;
+  private final QuorumEpochAndSyncStorage store;
   private long acceptedEpoch;
   private long currentEpoch;
   private boolean needsFullSync;
@@ -36,7 +36,7 @@ public final class QuorumPeerDiskStateManager {
    * @param store the data directories, not yet in use by any other thread
    */
   public QuorumPeerDiskStateManager(
-      ZkWritePipeline pipeline, Lane snapshotLane, QuorumPeerStore store) {
+      ZkWritePipeline pipeline, Lane snapshotLane, QuorumEpochAndSyncStorage store) {
     this.pipeline = pipeline;
     this.snapshotLane = snapshotLane;
     this.store = store;

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.net.ResponseSlot;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.session.TrackedZkSession;
 import io.castellan.server.zk.session.ZkConnectionThrottle;
@@ -32,7 +32,7 @@ final class ConnectRequestHandler {
   }
 
   /** Validates the connect request, then creates or resumes the session. */
-  void connect(Connect.Request request, ResponseSlot reply) {
+  void connect(Connect.Request request, OneShotResponseHandle reply) {
     String reason = rejectionReason(request);
     if (reason != null) {
       log.info(
@@ -80,7 +80,8 @@ final class ConnectRequestHandler {
         : ZkConnectionThrottle.ConnectType.NEW_GLOBAL_SESSION;
   }
 
-  private void createSession(int timeoutMs, @Nullable Boolean readOnly, ResponseSlot reply) {
+  private void createSession(
+      int timeoutMs, @Nullable Boolean readOnly, OneShotResponseHandle reply) {
     long id = clients.nextSessionId();
     if (clients.createsLocalSessions()) {
       ensemble.sessions().addLocal(id, timeoutMs, clients.nowMs());
@@ -95,7 +96,7 @@ final class ConnectRequestHandler {
         create, prepared -> client.onSessionReady(() -> attach(id, timeoutMs, readOnly, reply)));
   }
 
-  private void resumeSession(Connect.Request request, int timeoutMs, ResponseSlot reply) {
+  private void resumeSession(Connect.Request request, int timeoutMs, OneShotResponseHandle reply) {
     long id = request.sessionId();
     TrackedZkSession existing = ensemble.sessions().find(id);
     if (existing != null && existing.isLocal()) {
@@ -140,7 +141,7 @@ final class ConnectRequestHandler {
     }
   }
 
-  private void sendSessionExpired(Connect.Request request, ResponseSlot reply) {
+  private void sendSessionExpired(Connect.Request request, OneShotResponseHandle reply) {
     log.info(
         "Refusing to resume a session that has expired or whose password is wrong session=0x{}"
             + " client={}",
@@ -152,7 +153,8 @@ final class ConnectRequestHandler {
                 0, 0, 0, new byte[ZkSessionPassword.BYTES], readOnlyFlag(request.readOnly()))));
   }
 
-  private void attach(long id, int timeoutMs, @Nullable Boolean readOnly, ResponseSlot reply) {
+  private void attach(
+      long id, int timeoutMs, @Nullable Boolean readOnly, OneShotResponseHandle reply) {
     TrackedZkSession session = ensemble.sessions().find(id);
     if (session == null) {
       reply.close(); // Another connection has closed this session in the meantime.

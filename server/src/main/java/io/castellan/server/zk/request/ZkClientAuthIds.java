@@ -29,11 +29,11 @@ final class ZkClientAuthIds {
     LIMIT_EXCEEDED
   }
 
-  private final ZkSessionAuthThrottleConfig config;
+  private final ZkClientHandlingConfig config;
   private final String ip;
   private List<Id> ids;
 
-  ZkClientAuthIds(ZkSessionAuthThrottleConfig config, String ip) {
+  ZkClientAuthIds(ZkClientHandlingConfig config, String ip) {
     this.config = config;
     this.ip = ip;
     this.ids = List.of(new Id(IpAuthScheme.NAME, ip));

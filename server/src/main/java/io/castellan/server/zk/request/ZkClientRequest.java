@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.net.ResponseSlot;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.castellan.zk.protocol.OpCode;
 
 /**
@@ -18,6 +18,6 @@ public record ZkClientRequest(
     OpCode op,
     ZkRequestHandler<?> handler,
     Object body,
-    ResponseSlot reply,
+    OneShotResponseHandle reply,
     int bytes,
     long arrivedNanos) {}

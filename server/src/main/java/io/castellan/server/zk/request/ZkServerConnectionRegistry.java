@@ -5,7 +5,7 @@ import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.ZnodeAclDecisionCache;
 import io.castellan.server.zk.metrics.ZkRequestProcessingMetrics;
 import io.castellan.server.zk.metrics.ZkThrottleMetrics;
-import io.castellan.server.zk.pipeline.ConnectedClients;
+import io.castellan.server.zk.pipeline.ZkClientConnectionsView;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.TrackedZkSession;
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Tracks all client connections of the server and holds the state that they share. Owned by the
  * ensemble lane.
  */
-public final class ZkServerConnectionRegistry implements ConnectedClients {
+public final class ZkServerConnectionRegistry implements ZkClientConnectionsView {
   private final ZkWritePipeline ensemble;
-  private final ZkSessionAuthThrottleConfig config;
+  private final ZkClientHandlingConfig config;
   private final SessionIdGenerator sessionIds;
   private final ZkRequestProcessingMetrics metrics;
   private final ZkOutstandingRequestCounter outstanding;
@@ -49,7 +49,7 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
    * @param sessionIds generates the ids of new sessions
    */
   public ZkServerConnectionRegistry(
-      ZkWritePipeline ensemble, ZkSessionAuthThrottleConfig config, SessionIdGenerator sessionIds) {
+      ZkWritePipeline ensemble, ZkClientHandlingConfig config, SessionIdGenerator sessionIds) {
     this.ensemble = ensemble;
     this.config = config;
     this.aclCache = new ZnodeAclDecisionCache(config.acls());
@@ -137,7 +137,7 @@ public final class ZkServerConnectionRegistry implements ConnectedClients {
     return ensemble;
   }
 
-  ZkSessionAuthThrottleConfig config() {
+  ZkClientHandlingConfig config() {
     return config;
   }
 

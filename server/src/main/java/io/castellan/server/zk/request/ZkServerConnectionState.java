@@ -1,7 +1,7 @@
 package io.castellan.server.zk.request;
 
 import io.castellan.server.config.ZkRequestLimits;
-import io.castellan.server.net.ResponseSlot;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.X509AuthScheme;
 import io.castellan.server.zk.auth.ZkAuthScheme;
@@ -9,7 +9,7 @@ import io.castellan.server.zk.pipeline.ZkWriteCallback;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.session.TrackedZkSession;
 import io.castellan.server.zk.tree.ImmutableDataTree;
-import io.castellan.server.zk.tree.ServerWatcher;
+import io.castellan.server.zk.tree.ServerSideZnodeWatcher;
 import io.castellan.server.zk.tree.WatchEvent;
 import io.castellan.server.zk.tree.WatchManager;
 import io.castellan.server.zk.tree.WatchedPaths;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * The ensemble lane's state for one client connection: its session, authenticated ids, watches, and
  * the order of its requests. Owned by the ensemble lane.
  */
-public final class ZkServerConnectionState implements ServerWatcher {
+public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   private static final Logger log = LoggerFactory.getLogger(ZkServerConnectionState.class);
 
   private final ZkServerConnectionHandle channel;
@@ -135,7 +135,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
   }
 
   /** Handles the connect request, which creates a new session or resumes an existing one. */
-  public void connect(Connect.Request request, ResponseSlot reply) {
+  public void connect(Connect.Request request, OneShotResponseHandle reply) {
     if (disconnected) {
       return;
     }
@@ -217,7 +217,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
   /**
    * Applies the result of a SASL step that the event loop has evaluated, and sends the response.
    */
-  public void onSasl(int xid, SaslStepResult step, ResponseSlot reply) {
+  public void onSasl(int xid, SaslStepResult step, OneShotResponseHandle reply) {
     stats.onReceived(xid);
     clients.stats().onReceived();
     if (disconnected || closing) {
@@ -244,7 +244,7 @@ public final class ZkServerConnectionState implements ServerWatcher {
   }
 
   /** Sends an error with zxid 0 and closes the connection. */
-  private void sendErrorAndClose(int xid, KeeperError error, ResponseSlot reply) {
+  private void sendErrorAndClose(int xid, KeeperError error, OneShotResponseHandle reply) {
     closing = true;
     reply.sendAndClose(new ZkResponseFrame(xid, 0, ZkResponseBody.error(error)));
   }

@@ -54,7 +54,7 @@ public final class TxnLog implements ZkTxnLogWriter {
   private final ZkTxnLogMetrics metrics;
   private final ByteBuf buffer = Unpooled.directBuffer(WRITE_BUFFER_BYTES);
   private final JuteWriter writer = new JuteWriter(buffer);
-  private final RequiredSnapshotAndLogTracker recoveryFiles = new RequiredSnapshotAndLogTracker();
+  private final ZkRecoveryFileTracker recoveryFiles = new ZkRecoveryFileTracker();
   private final UnmountedDataDirDetector volumes;
   private long lastZxid;
   private @Nullable PreallocatedTxnLog preallocated;
@@ -97,7 +97,7 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /** Returns the tracker of the files that a restart needs, which this log keeps up to date. */
-  RequiredSnapshotAndLogTracker recoveryFiles() {
+  ZkRecoveryFileTracker recoveryFiles() {
     return recoveryFiles;
   }
 

@@ -176,9 +176,9 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /** Returns the additional storage operations of a quorum peer. */
-  public QuorumPeerStore quorumPeerStore() {
-    QuorumPeerStore store =
-        new QuorumPeerStore(
+  public QuorumEpochAndSyncStorage quorumPeerStore() {
+    QuorumEpochAndSyncStorage store =
+        new QuorumEpochAndSyncStorage(
             layout,
             new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot()),
             clock::nanoTime,

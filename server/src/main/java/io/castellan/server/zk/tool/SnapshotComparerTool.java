@@ -28,7 +28,7 @@ public final class SnapshotComparerTool {
       out.print(SnapshotComparerOptions.USAGE);
       return 0;
     }
-    return CliToolBody.runForExitCode(
+    return CliToolMainFunction.runForExitCode(
         () -> compare(SnapshotComparerOptions.parse(arguments), in, out), out, err);
   }
 

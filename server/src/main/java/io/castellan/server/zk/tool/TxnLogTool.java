@@ -34,7 +34,7 @@ public final class TxnLogTool {
    */
   public static int run(
       List<String> arguments, BufferedReader in, PrintStream out, PrintStream err) {
-    return CliToolBody.runForExitCode(
+    return CliToolMainFunction.runForExitCode(
         () -> {
           TxnLogToolOptions options = TxnLogToolOptions.parse(arguments);
           TxnLogTool tool = new TxnLogTool(options, in, out);
@@ -58,7 +58,7 @@ public final class TxnLogTool {
         return;
       }
       Path target = options.sibling(".fixed");
-      try (TxnLogCopyWriter copy = new TxnLogCopyWriter(target, log.dbid())) {
+      try (TxnLogEntryCopier copy = new TxnLogEntryCopier(target, log.dbid())) {
         printHeader(log);
         recoverAll(log, copy);
       }
@@ -80,7 +80,7 @@ public final class TxnLogTool {
     printEof(count);
   }
 
-  private void recoverAll(RawTxnLogReader log, TxnLogCopyWriter copy)
+  private void recoverAll(RawTxnLogReader log, TxnLogEntryCopier copy)
       throws ZkToolException, IOException {
     int count = 0;
     try {
@@ -144,7 +144,7 @@ public final class TxnLogTool {
     try (RawTxnLogReader log = new RawTxnLogReader(options.file())) {
       printHeader(log);
       Path target = options.sibling(".chopped" + options.zxid());
-      try (TxnLogCopyWriter copy = new TxnLogCopyWriter(target, log.dbid())) {
+      try (TxnLogEntryCopier copy = new TxnLogEntryCopier(target, log.dbid())) {
         int count = 0;
         for (RawTxnLogReader.Entry entry = log.next(); entry != null; entry = log.next()) {
           if (entry.zxid() > options.zxid()) {

@@ -42,23 +42,23 @@ public final class WatchManager {
   }
 
   /** Adds a one-time data watch. */
-  public void addData(String path, ServerWatcher watcher) {
+  public void addData(String path, ServerSideZnodeWatcher watcher) {
     add(false, path, watcher, WatchMode.STANDARD);
   }
 
   /** Adds a one-time child watch. */
-  public void addChild(String path, ServerWatcher watcher) {
+  public void addChild(String path, ServerSideZnodeWatcher watcher) {
     add(true, path, watcher, WatchMode.STANDARD);
   }
 
   /** Adds a persistent watch on a znode's data and children. */
-  public void addPersistent(String path, ServerWatcher watcher) {
+  public void addPersistent(String path, ServerSideZnodeWatcher watcher) {
     add(false, path, watcher, WatchMode.PERSISTENT);
     add(true, path, watcher, WatchMode.PERSISTENT);
   }
 
   /** Adds a persistent recursive watch on a znode and its descendants. */
-  public void addRecursive(String path, ServerWatcher watcher) {
+  public void addRecursive(String path, ServerSideZnodeWatcher watcher) {
     add(false, path, watcher, WatchMode.RECURSIVE);
   }
 
@@ -73,12 +73,12 @@ public final class WatchManager {
       }
       case DELETED -> {
         WatchEvent event = new WatchEvent(EventType.NODE_DELETED, path, zxid);
-        Set<ServerWatcher> triggered = collectTriggered(false, path, true);
-        Set<ServerWatcher> childWatchers = collectTriggered(true, path, false);
+        Set<ServerSideZnodeWatcher> triggered = collectTriggered(false, path, true);
+        Set<ServerSideZnodeWatcher> childWatchers = collectTriggered(true, path, false);
         count(event.type(), triggered);
         count(event.type(), childWatchers);
         triggered.forEach(watcher -> watcher.onEvent(event, acl));
-        for (ServerWatcher watcher : childWatchers) {
+        for (ServerSideZnodeWatcher watcher : childWatchers) {
           if (!triggered.contains(watcher)) {
             watcher.onEvent(event, acl);
           }
@@ -95,7 +95,8 @@ public final class WatchManager {
    *
    * @param childTable true to check child watches, false to check data watches
    */
-  public boolean hasWatch(String path, ServerWatcher watcher, boolean childTable, WatchMode mode) {
+  public boolean hasWatch(
+      String path, ServerSideZnodeWatcher watcher, boolean childTable, WatchMode mode) {
     Integer modes = watcher.watched().of(childTable).get(path);
     return modes != null && (modes & mode.bit()) != 0;
   }
@@ -105,7 +106,8 @@ public final class WatchManager {
    *
    * @return whether it existed
    */
-  public boolean remove(String path, ServerWatcher watcher, boolean childTable, WatchMode mode) {
+  public boolean remove(
+      String path, ServerSideZnodeWatcher watcher, boolean childTable, WatchMode mode) {
     Integer modes = watcher.watched().of(childTable).get(path);
     if (modes == null || (modes & mode.bit()) == 0) {
       return false;
@@ -115,7 +117,7 @@ public final class WatchManager {
   }
 
   /** Removes all watches of a watcher whose connection has closed. */
-  public void removeAll(ServerWatcher watcher) {
+  public void removeAll(ServerSideZnodeWatcher watcher) {
     for (boolean childTable : new boolean[] {false, true}) {
       for (Map.Entry<String, Integer> entry :
           List.copyOf(watcher.watched().of(childTable).entrySet())) {
@@ -145,7 +147,7 @@ public final class WatchManager {
   }
 
   /** Visits each path that has data watches, with its watchers. */
-  public void forEachDataPath(BiConsumer<String, Set<ServerWatcher>> visitor) {
+  public void forEachDataPath(BiConsumer<String, Set<ServerSideZnodeWatcher>> visitor) {
     dataWatches.forEach((path, entryValue) -> visitor.accept(path, watchers(entryValue)));
   }
 
@@ -153,7 +155,7 @@ public final class WatchManager {
     if (dataWatches.isEmpty()) {
       return;
     }
-    Set<ServerWatcher> triggered = collectTriggered(false, path, true);
+    Set<ServerSideZnodeWatcher> triggered = collectTriggered(false, path, true);
     if (!triggered.isEmpty()) {
       WatchEvent event = new WatchEvent(type, path, zxid);
       count(type, triggered);
@@ -166,7 +168,7 @@ public final class WatchManager {
       return;
     }
     String parentPath = ImmutableDataTree.parentOf(change.path());
-    Set<ServerWatcher> triggered = collectTriggered(true, parentPath, false);
+    Set<ServerSideZnodeWatcher> triggered = collectTriggered(true, parentPath, false);
     if (!triggered.isEmpty()) {
       WatchEvent event = new WatchEvent(EventType.NODE_CHILDREN_CHANGED, parentPath, zxid);
       count(event.type(), triggered);
@@ -174,21 +176,21 @@ public final class WatchManager {
     }
   }
 
-  private void count(EventType type, Set<ServerWatcher> triggered) {
+  private void count(EventType type, Set<ServerSideZnodeWatcher> triggered) {
     if (!triggered.isEmpty()) {
       triggerListener.accept(type, triggered.size());
     }
   }
 
   /** Returns the watchers to notify of an event on the path, and removes their one-time watches. */
-  private Set<ServerWatcher> collectTriggered(
+  private Set<ServerSideZnodeWatcher> collectTriggered(
       boolean childTable, String path, boolean withRecursive) {
-    Set<ServerWatcher> triggered = Set.of();
+    Set<ServerSideZnodeWatcher> triggered = Set.of();
     Object entryValue = table(childTable).get(path);
     if (entryValue != null) {
-      Set<ServerWatcher> pathWatchers = watchers(entryValue);
+      Set<ServerSideZnodeWatcher> pathWatchers = watchers(entryValue);
       triggered = pathWatchers.size() == 1 ? pathWatchers : new HashSet<>(pathWatchers);
-      for (ServerWatcher watcher : triggered) {
+      for (ServerSideZnodeWatcher watcher : triggered) {
         remove(path, watcher, childTable, WatchMode.STANDARD);
       }
     }
@@ -204,7 +206,7 @@ public final class WatchManager {
         String ancestorPath = path.substring(0, length);
         Object ancestorWatchers = dataWatches.get(ancestorPath);
         if (ancestorWatchers != null) {
-          for (ServerWatcher watcher : watchers(ancestorWatchers)) {
+          for (ServerSideZnodeWatcher watcher : watchers(ancestorWatchers)) {
             if (hasWatch(ancestorPath, watcher, false, WatchMode.RECURSIVE)) {
               triggered.add(watcher);
             }
@@ -215,13 +217,14 @@ public final class WatchManager {
     return triggered;
   }
 
-  private void add(boolean childTable, String path, ServerWatcher watcher, WatchMode mode) {
+  private void add(
+      boolean childTable, String path, ServerSideZnodeWatcher watcher, WatchMode mode) {
     int modes = watcher.watched().of(childTable).getOrDefault(path, 0);
     setModes(childTable, path, watcher, modes, modes | mode.bit());
   }
 
   private void setModes(
-      boolean childTable, String path, ServerWatcher watcher, int before, int after) {
+      boolean childTable, String path, ServerSideZnodeWatcher watcher, int before, int after) {
     if (before == after) {
       return;
     }
@@ -268,15 +271,15 @@ public final class WatchManager {
 
   // Each value in the watch tables is either a single watcher or a set of watchers.
   @SuppressWarnings("unchecked")
-  private static Set<ServerWatcher> watchers(Object entryValue) {
-    return entryValue instanceof ServerWatcher single
+  private static Set<ServerSideZnodeWatcher> watchers(Object entryValue) {
+    return entryValue instanceof ServerSideZnodeWatcher single
         ? Collections.singleton(single)
-        : (Set<ServerWatcher>) entryValue;
+        : (Set<ServerSideZnodeWatcher>) entryValue;
   }
 
-  private static Object addWatcher(Object entryValue, ServerWatcher watcher) {
-    Set<ServerWatcher> watchers =
-        entryValue instanceof ServerWatcher single
+  private static Object addWatcher(Object entryValue, ServerSideZnodeWatcher watcher) {
+    Set<ServerSideZnodeWatcher> watchers =
+        entryValue instanceof ServerSideZnodeWatcher single
             ? new HashSet<>(List.of(single))
             : watchers(entryValue);
     watchers.add(watcher);
@@ -284,11 +287,11 @@ public final class WatchManager {
   }
 
   /** Removes a watcher from a table value. Returns null if none is left, which removes the path. */
-  private static @Nullable Object removeWatcher(Object entryValue, ServerWatcher watcher) {
-    if (entryValue instanceof ServerWatcher) {
+  private static @Nullable Object removeWatcher(Object entryValue, ServerSideZnodeWatcher watcher) {
+    if (entryValue instanceof ServerSideZnodeWatcher) {
       return null;
     }
-    Set<ServerWatcher> watchers = watchers(entryValue);
+    Set<ServerSideZnodeWatcher> watchers = watchers(entryValue);
     watchers.remove(watcher);
     return watchers.size() == 1 ? new ArrayList<>(watchers).get(0) : watchers;
   }

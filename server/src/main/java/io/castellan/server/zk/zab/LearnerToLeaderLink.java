@@ -9,10 +9,11 @@ import java.util.List;
  */
 final class LearnerToLeaderLink {
   private final QuorumTimeouts timeouts;
-  private final TouchedSessionSource touchedSessions;
+  private final LearnerPingSessionSupplier touchedSessions;
   private long lastHeardMs;
 
-  LearnerToLeaderLink(QuorumTimeouts timeouts, TouchedSessionSource touchedSessions, long nowMs) {
+  LearnerToLeaderLink(
+      QuorumTimeouts timeouts, LearnerPingSessionSupplier touchedSessions, long nowMs) {
     this.timeouts = timeouts;
     this.touchedSessions = touchedSessions;
     this.lastHeardMs = nowMs;

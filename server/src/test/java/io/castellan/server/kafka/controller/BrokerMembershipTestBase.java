@@ -22,7 +22,7 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.CreateMode;
@@ -79,7 +79,7 @@ public abstract class BrokerMembershipTestBase {
     zookeeper = new EmbeddedApacheZooKeeper(zkDir);
     toolClient =
         ZkClient.start(
-            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
             new ZkClientSettings("", 5000),
             toolLane,
             new NoOpSessionListener());
@@ -110,7 +110,7 @@ public abstract class BrokerMembershipTestBase {
     BrokerLifecycle broker =
         BrokerLifecycle.connect(
             settings,
-            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             lane,
             sessionFile);

@@ -14,7 +14,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +50,7 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
     lifecycle =
         BrokerLifecycle.connect(
             BrokerMembershipConfig.of(config),
-            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             lane,
             null);

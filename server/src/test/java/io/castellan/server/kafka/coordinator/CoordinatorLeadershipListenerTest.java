@@ -154,7 +154,7 @@ class CoordinatorLeadershipListenerTest {
 
     @Override
     public void onLoaded(
-        int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {}
+        int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {}
 
     @Override
     public void onTransactionCommitted(long nowMs) {}

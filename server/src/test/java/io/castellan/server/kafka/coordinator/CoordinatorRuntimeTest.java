@@ -98,7 +98,7 @@ class CoordinatorRuntimeTest {
 
     @Override
     public void onLoaded(
-        int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {
+        int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {
       if (events.contains("a=contradiction")) {
         throw new IllegalStateException("inconsistent state for key a");
       }

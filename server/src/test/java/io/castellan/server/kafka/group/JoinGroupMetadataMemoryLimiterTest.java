@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
@@ -42,7 +42,7 @@ class JoinGroupMetadataMemoryLimiterTest {
             GroupMetricsListener.NOOP,
             () -> ErrorCode.NONE,
             budget);
-    shard.onLoaded(0, PendingTransactionalKeys.NONE, 0, new CoordinatorEffects());
+    shard.onLoaded(0, OpenTransactionRecordKeys.NONE, 0, new CoordinatorEffects());
     return shard;
   }
 

@@ -65,7 +65,8 @@ class LogConfigBehaviorTest {
         PartitionLogFixture.config("segment.ms", "10000", "segment.jitter.ms", "4000");
     long[] ages =
         IntStream.range(0, 100)
-            .mapToLong(i -> new SegmentRollAge(new TopicPartition("topic", i), config).maxAgeMs())
+            .mapToLong(
+                i -> new JitteredSegmentRollTime(new TopicPartition("topic", i), config).maxAgeMs())
             .toArray();
     assertTrue(LongStream.of(ages).allMatch(age -> age > 6_000 && age <= 10_000));
     assertTrue(LongStream.of(ages).distinct().count() > 50);

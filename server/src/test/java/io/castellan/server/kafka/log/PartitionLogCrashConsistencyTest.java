@@ -15,8 +15,8 @@ import io.castellan.server.kafka.log.PartitionLogCrashWorkload.Step;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
-import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -99,7 +99,7 @@ class PartitionLogCrashConsistencyTest {
 
   /** Writes the files as a particular kind of crash would leave them. */
   private interface CrashMode {
-    void writeState(DiskCrashStateReplayer replay, Path directory) throws IOException;
+    void writeState(PostCrashDiskStateGenerator replay, Path directory) throws IOException;
   }
 
   private final Path root;
@@ -115,15 +115,15 @@ class PartitionLogCrashConsistencyTest {
     verifyCrashPoints(
         ALL_STEPS,
         PartitionLogFixture.config("segment.bytes", "600"),
-        DiskCrashStateReplayer::afterKill);
+        PostCrashDiskStateGenerator::afterKill);
     TopicConfig large =
         PartitionLogFixture.config("segment.bytes", "5000", "index.interval.bytes", "100");
-    verifyCrashPoints(ALL_STEPS, large, DiskCrashStateReplayer::afterKill);
+    verifyCrashPoints(ALL_STEPS, large, PostCrashDiskStateGenerator::afterKill);
   }
 
   @Test
   void processKillDuringCompactionLosesNoRecords() throws Exception {
-    verifyCrashPoints(COMPACTION_STEPS, compactedConfig(), DiskCrashStateReplayer::afterKill);
+    verifyCrashPoints(COMPACTION_STEPS, compactedConfig(), PostCrashDiskStateGenerator::afterKill);
   }
 
   @Test
@@ -131,7 +131,7 @@ class PartitionLogCrashConsistencyTest {
     verifyCrashPoints(
         RECREATE_TOPIC_STEPS,
         PartitionLogFixture.config("segment.bytes", "600"),
-        DiskCrashStateReplayer::afterKill);
+        PostCrashDiskStateGenerator::afterKill);
   }
 
   @Test
@@ -165,7 +165,7 @@ class PartitionLogCrashConsistencyTest {
     TopicConfig config = PartitionLogFixture.config("segment.bytes", "20000");
     new PartitionLogCrashWorkload(seed, disk.journal(), disk.root(), config)
         .run(3 * STEPS, ALL_STEPS);
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     while (replay.crashPoint() < replay.end()) {
       replay.advanceTo(Math.min(replay.end(), replay.crashPoint() + 7));
       Path crashedDirectory = materialize(replay, powerLossWithTornWrites());
@@ -187,14 +187,14 @@ class PartitionLogCrashConsistencyTest {
       for (int i = 0; i < 5; i++) {
         test.appendValues(PartitionLogFixture.NOW, "value " + i);
       }
-      DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+      PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
       int firstCrashPoint = replay.end();
       test.log.truncateTo(1, PartitionLogFixture.NOW);
-      replay = new DiskCrashStateReplayer(disk.journal());
+      replay = new PostCrashDiskStateGenerator(disk.journal());
       for (int crashPoint = firstCrashPoint; crashPoint <= replay.end(); crashPoint++) {
         replay.advanceTo(crashPoint);
         recoverAndVerify(
-            materialize(replay, DiskCrashStateReplayer::afterKill), config, crashPoint);
+            materialize(replay, PostCrashDiskStateGenerator::afterKill), config, crashPoint);
       }
     }
   }
@@ -217,10 +217,10 @@ class PartitionLogCrashConsistencyTest {
               .isAppended());
       first.release();
       test.log.flush();
-      DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+      PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
       replay.advanceTo(replay.end());
       Path file = test.directory.getFileName().resolve("00000000000000000000.log");
-      Path crashedDirectory = materialize(replay, DiskCrashStateReplayer::afterPowerLoss);
+      Path crashedDirectory = materialize(replay, PostCrashDiskStateGenerator::afterPowerLoss);
       assertTrue(Files.exists(crashedDirectory.resolve(file.toString())));
     }
   }
@@ -263,7 +263,7 @@ class PartitionLogCrashConsistencyTest {
     FaultyDisk disk = FaultyDisk.over(work);
     List<ExpectedState> expectedStates =
         new PartitionLogCrashWorkload(seed, disk.journal(), disk.root(), config).run(STEPS, steps);
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     Random random = new Random(seed);
     int next = 0;
     for (int crashPoint = disk.journal().beginning(); crashPoint <= replay.end(); crashPoint++) {
@@ -317,7 +317,7 @@ class PartitionLogCrashConsistencyTest {
       directory.markInUse();
       openLog(directory, config).closeWithoutFlush();
     }
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     for (int crashPoint = disk.journal().beginning(); crashPoint <= replay.end(); crashPoint++) {
       if (random.nextInt(3 * SAMPLE_INTERVAL) > 0) {
         continue;
@@ -403,7 +403,7 @@ class PartitionLogCrashConsistencyTest {
     return all;
   }
 
-  private Path materialize(DiskCrashStateReplayer replay, CrashMode crash) throws IOException {
+  private Path materialize(PostCrashDiskStateGenerator replay, CrashMode crash) throws IOException {
     Path directory = Files.createDirectory(root.resolve("left" + directoryCount++));
     crash.writeState(replay, directory);
     return directory;

@@ -8,8 +8,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
-import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -80,7 +80,7 @@ class PartitionLogPowerLossTest {
     }
     int firstCrashPoint = disk.journal().now();
     PartitionLogFixture.recover(disk.root(), checkpoints).close();
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     Random seeds = new Random(1);
     for (int crashPoint = firstCrashPoint; crashPoint <= replay.end(); crashPoint++) {
       replay.advanceTo(crashPoint);
@@ -117,7 +117,7 @@ class PartitionLogPowerLossTest {
 
   /** Returns a directory with only the fsynced data. */
   private Path afterPowerLoss() throws IOException {
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     replay.advanceTo(replay.end());
     Path crashedDirectory = Files.createDirectory(root.resolve("left"));
     replay.afterPowerLoss(crashedDirectory);

@@ -266,7 +266,7 @@ class PartitionLogRecoveryTest {
       test.appendValues(PartitionLogFixture.NOW, "a");
       assertTrue(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(PartitionLogFixture.NOW, "b");
-      Files.createDirectory(test.directory.resolve(LogRecoveryStartMarkFile.FILE + ".tmp"));
+      Files.createDirectory(test.directory.resolve(MidSegmentRecoveryPointFile.FILE + ".tmp"));
       assertFalse(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(PartitionLogFixture.NOW, "c");
       // Corrupt a batch before the saved starting point, which recovery would notice only if it
@@ -300,7 +300,7 @@ class PartitionLogRecoveryTest {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a"), 3);
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "lost"), 3);
       test.log.maybeWriteRecoveryMark(0);
-      Path file = test.directory.resolve(LogRecoveryStartMarkFile.FILE);
+      Path file = test.directory.resolve(MidSegmentRecoveryPointFile.FILE);
       byte[] mark = Files.readAllBytes(file);
       test.log.truncateTo(1, PartitionLogFixture.NOW);
       assertFalse(Files.exists(file));

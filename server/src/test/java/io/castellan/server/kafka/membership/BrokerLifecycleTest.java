@@ -16,8 +16,8 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.LeaderAndIsrState;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
-import io.castellan.server.zkclient.ZkEndpoints;
 import io.castellan.server.zkclient.ZkMultiOperation;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Acl;
@@ -293,7 +293,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
     BrokerLifecycle successor =
         BrokerLifecycle.connect(
             settings(""),
-            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             toolLane,
             copy);

@@ -8,8 +8,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.HostCrashDetector;
 import io.castellan.server.kafka.log.dir.LogDirectory;
-import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import io.castellan.server.storage.CheckpointFile;
@@ -75,7 +75,7 @@ class BrokerDataLossReportingTest {
       directories.markInUse();
     }
     assertFalse(Files.exists(work.resolve(CLEAN_SHUTDOWN_FILE)));
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     for (int crashPoint = disk.journal().beginning(); crashPoint <= replay.end(); crashPoint++) {
       replay.advanceTo(crashPoint);
       for (int seed = 0; seed < 5; seed++) {

@@ -74,7 +74,7 @@ class FaultyDiskTest {
       fsyncDirectory(disk.root());
       channel.write(ByteBuffer.wrap(" and not".getBytes(StandardCharsets.UTF_8)));
     }
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     replay.advanceTo(replay.end());
     Path killed = createTargetDirectory("killed");
     replay.afterKill(killed);
@@ -97,7 +97,7 @@ class FaultyDiskTest {
     int before = disk.journal().now();
     Files.move(
         disk.root().resolve("old"), disk.root().resolve("new"), StandardCopyOption.ATOMIC_MOVE);
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     replay.advanceTo(replay.end());
     assertTrue(replay.end() > before);
     Path afterPowerLoss = createTargetDirectory("cut");
@@ -109,7 +109,7 @@ class FaultyDiskTest {
       assertEquals(1, names(torn).size(), "a rename must be atomic, seed " + seed);
     }
     fsyncDirectory(disk.root());
-    replay = new DiskCrashStateReplayer(disk.journal());
+    replay = new PostCrashDiskStateGenerator(disk.journal());
     replay.advanceTo(replay.end());
     Path after = createTargetDirectory("after");
     replay.afterPowerLoss(after);
@@ -148,7 +148,7 @@ class FaultyDiskTest {
     Files.writeString(real.resolve("d/file"), "before");
     FaultyDisk disk = disk();
     Files.writeString(disk.root().resolve("d/file"), "after");
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     Path afterPowerLoss = createTargetDirectory("cut");
     replay.afterPowerLoss(afterPowerLoss);
     assertEquals("before", Files.readString(afterPowerLoss.resolve("d/file")));

@@ -2,9 +2,9 @@
  * Fault injection and crash simulation for file-based stores. {@link
  * io.castellan.server.simulation.files.FaultyDisk} wraps a real directory and provides paths whose
  * operations are counted, can be made to fail, and are recorded in a journal. From that journal,
- * {@link io.castellan.server.simulation.files.DiskCrashStateReplayer} reconstructs the directory
- * after a crash at any point: everything written after a process kill, or the fsynced data and a
- * random part of the rest after a power loss.
+ * {@link io.castellan.server.simulation.files.PostCrashDiskStateGenerator} reconstructs the
+ * directory after a crash at any point: everything written after a process kill, or the fsynced
+ * data and a random part of the rest after a power loss.
  *
  * <p>A test runs its workload once, notes what was acknowledged at each journal position, and then
  * recovers from each crash point. The code under test needs no hooks if it uses {@link

@@ -6,7 +6,7 @@ import io.castellan.server.config.ZooFlush;
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
-import io.castellan.server.net.ResponseSlot;
+import io.castellan.server.net.OneShotResponseHandle;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
@@ -121,7 +121,7 @@ final class DeterministicZkServer {
     clients =
         new ZkServerConnectionRegistry(
             ensemble,
-            new ZkSessionAuthThrottleConfig(
+            new ZkClientHandlingConfig(
                 2 * TICK_MS,
                 20 * TICK_MS,
                 10_000,
@@ -260,7 +260,7 @@ final class DeterministicZkServer {
       closed = true;
     }
 
-    private final class TestReply implements ResponseSlot {
+    private final class TestReply implements OneShotResponseHandle {
       private final boolean isConnectResponse;
 
       TestReply(boolean isConnectResponse) {

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ZooDisk;
 import io.castellan.server.lane.ManualClock;
-import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
@@ -50,7 +50,7 @@ class ZkCrashRecoveryTest {
     long seed = 11;
     FaultyDisk disk = FaultyDisk.over(newDirectory());
     runWorkload(disk, seed);
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     for (int step = disk.journal().beginning(); step <= replay.end(); step++) {
       replay.advanceTo(step);
       Path afterKill = newDirectory();

@@ -45,7 +45,7 @@ class LostZkDataFilesTest {
       writeLog(directories, EPOCH_2 + 1);
     }
     try (ZkDataDirectories directories = open(new ZnodeTree(SampleZkTxns.RULES))) {
-      QuorumPeerStore store = directories.quorumPeerStore();
+      QuorumEpochAndSyncStorage store = directories.quorumPeerStore();
       assertFalse(store.syncSource(0).canSyncFrom(EPOCH_1 + 1), "a DIFF would skip the gap");
       assertTrue(store.syncSource(0).canSyncFrom(EPOCH_2 + 1));
       assertEquals(EPOCH_1 + 2, store.oldestZxid());

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import io.castellan.server.storage.StorageException;
@@ -52,7 +52,7 @@ class ZkStorePowerLossTest {
   void recoversAllFsyncedTransactionsAfterCrashAtAnyPoint(long seed) throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
     runWorkload(disk, 0, new Random(seed), 12);
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     for (int journalPosition = disk.journal().beginning();
         journalPosition <= replay.end();
         journalPosition++) {
@@ -96,7 +96,7 @@ class ZkStorePowerLossTest {
     int journalPosition = disk.journal().now();
     acknowledged.put(journalPosition, last);
     runWorkload(disk, last, new Random(8), 5);
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     for (; journalPosition <= replay.end(); journalPosition++) {
       replay.advanceTo(journalPosition);
       Path afterPowerCut = newScratchDirectory();

@@ -14,7 +14,7 @@ class WatchManagerTest {
   private ImmutableDataTree image = ImmutableDataTree.empty(DataTreeOptions.DEFAULT);
   private long zxid;
 
-  private static final class RecordingWatcher implements ServerWatcher {
+  private static final class RecordingWatcher implements ServerSideZnodeWatcher {
     final List<String> events = new ArrayList<>();
     private final WatchedPaths watched = new WatchedPaths();
 

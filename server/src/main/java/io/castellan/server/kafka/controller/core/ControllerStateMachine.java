@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each event is routed to {@link PartitionStateMachine}, {@link ReassignmentManager}, {@link
  * IsrChangeProcessor}, {@link PartitionElectionManager} or {@link TopicDeletionManager}, which
- * share a {@link ControllerContext}. Their effects are returned as one {@link ControllerOutput}.
+ * share a {@link ControllerContext}. Their effects are returned as one {@link
+ * ControllerEventEffects}.
  */
 public final class ControllerStateMachine {
   /** The sentinel leader epoch in a StopReplica request for a topic that is being deleted. */
@@ -82,7 +83,7 @@ public final class ControllerStateMachine {
 
   /**
    * Returns whether the partition has no write in flight. Completion is reported in {@link
-   * ControllerOutput#completedWrites()}.
+   * ControllerEventEffects#completedWrites()}.
    */
   public boolean hasNoPendingWrite(TopicPartition topicPartition) {
     ControllerTopicState topic = context.topics.get(topicPartition.topic());
@@ -104,9 +105,9 @@ public final class ControllerStateMachine {
    * Takes over the cluster state read from ZooKeeper after the election. Sends every live replica
    * its current state and fixes partitions that need a new leader or ISR.
    */
-  public ControllerOutput start(
+  public ControllerEventEffects start(
       Map<Integer, BrokerImage> brokers,
-      Collection<TopicZkSnapshot> snapshots,
+      Collection<TopicStateFromZk> snapshots,
       Set<String> deleteRequests) {
     return process(
         output -> {
@@ -114,7 +115,7 @@ public final class ControllerStateMachine {
           output.delta().setBrokers(context.liveBrokers);
           output.delta().setController(context.config.brokerId());
           snapshots.stream()
-              .map(TopicZkSnapshot::name)
+              .map(TopicStateFromZk::name)
               .filter(name -> context.config.deleteTopicEnabled() && deleteRequests.contains(name))
               .forEach(context.topicsToDelete::add);
           addTopics(snapshots, output);
@@ -124,7 +125,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles a change in the set of live brokers. */
-  public ControllerOutput onBrokersChanged(Map<Integer, BrokerImage> brokers) {
+  public ControllerEventEffects onBrokersChanged(Map<Integer, BrokerImage> brokers) {
     return process(
         output -> {
           Set<Integer> deadBrokers = new HashSet<>();
@@ -164,12 +165,12 @@ public final class ControllerStateMachine {
   }
 
   /** Handles topics that were newly read from ZooKeeper. */
-  public ControllerOutput onNewTopics(Collection<TopicZkSnapshot> snapshots) {
+  public ControllerEventEffects onNewTopics(Collection<TopicStateFromZk> snapshots) {
     return process(output -> addTopics(snapshots, output));
   }
 
   /** Handles a change of a topic's znode, which may add partitions. */
-  public ControllerOutput onTopicChanged(String name, TopicZnode znode, int version) {
+  public ControllerEventEffects onTopicChanged(String name, TopicZnode znode, int version) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -194,7 +195,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles a topic config change, which may enable unclean leader election. */
-  public ControllerOutput onTopicConfigChanged(String name) {
+  public ControllerEventEffects onTopicConfigChanged(String name) {
     return onTopic(
         name,
         (topic, output) ->
@@ -202,7 +203,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles a change of the cluster-wide topic defaults. */
-  public ControllerOutput onClusterConfigChanged() {
+  public ControllerEventEffects onClusterConfigChanged() {
     return process(
         output ->
             context
@@ -217,7 +218,7 @@ public final class ControllerStateMachine {
    * Handles topic znodes that were removed externally. The replicas are stopped but keep their
    * logs.
    */
-  public ControllerOutput onTopicZnodesRemoved(Collection<String> names) {
+  public ControllerEventEffects onTopicZnodesRemoved(Collection<String> names) {
     return process(
         output -> {
           for (String name : names) {
@@ -243,7 +244,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles topic deletion requests. */
-  public ControllerOutput onDeleteRequests(Collection<String> names) {
+  public ControllerEventEffects onDeleteRequests(Collection<String> names) {
     return process(output -> deletions.onDeleteRequests(names, output));
   }
 
@@ -253,7 +254,7 @@ public final class ControllerStateMachine {
    * @param version the new data version, or -1 if the write failed on a concurrent change, which
    *     {@link #onTopicChanged} then reports
    */
-  public ControllerOutput onTopicWritten(String name, int version) {
+  public ControllerEventEffects onTopicWritten(String name, int version) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -281,7 +282,7 @@ public final class ControllerStateMachine {
    * Handles a topic znode write that exceeded ZooKeeper's size limit. Its reassignments are
    * dropped, and {@link #onTopicChanged} retries the other changes.
    */
-  public ControllerOutput onTopicZnodeTooLarge(String name) {
+  public ControllerEventEffects onTopicZnodeTooLarge(String name) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -301,12 +302,12 @@ public final class ControllerStateMachine {
    *
    * @param version the znode's new data version
    */
-  public ControllerOutput onStateWritten(TopicPartition topicPartition, int version) {
+  public ControllerEventEffects onStateWritten(TopicPartition topicPartition, int version) {
     return onStatesWritten(Map.of(topicPartition, version));
   }
 
   /** Handles a batch of successful state writes; see {@link #onStateWritten}. */
-  public ControllerOutput onStatesWritten(Map<TopicPartition, Integer> versions) {
+  public ControllerEventEffects onStatesWritten(Map<TopicPartition, Integer> versions) {
     return process(
         output ->
             versions.forEach(
@@ -322,8 +323,8 @@ public final class ControllerStateMachine {
    *
    * @param found the state now in ZooKeeper, or null if there is none
    */
-  public ControllerOutput onStateConflict(
-      TopicPartition topicPartition, TopicZkSnapshot.@Nullable VersionedState found) {
+  public ControllerEventEffects onStateConflict(
+      TopicPartition topicPartition, TopicStateFromZk.@Nullable VersionedState found) {
     return process(
         output ->
             onPartition(
@@ -337,7 +338,7 @@ public final class ControllerStateMachine {
    * partition stays unchanged until another event affects it, and callers that wait for the write
    * are notified.
    */
-  public ControllerOutput onStateUnreadable(TopicPartition topicPartition) {
+  public ControllerEventEffects onStateUnreadable(TopicPartition topicPartition) {
     return process(
         output ->
             onPartition(
@@ -353,8 +354,8 @@ public final class ControllerStateMachine {
    * Handles a state that a leader wrote to ZooKeeper directly and announced with an ISR change
    * notification.
    */
-  public ControllerOutput onIsrChangeNotification(
-      TopicPartition topicPartition, TopicZkSnapshot.VersionedState stored) {
+  public ControllerEventEffects onIsrChangeNotification(
+      TopicPartition topicPartition, TopicStateFromZk.VersionedState stored) {
     return process(
         output ->
             onPartition(
@@ -368,9 +369,9 @@ public final class ControllerStateMachine {
    * Handles ISR change requests from partition leaders.
    *
    * @param resultConsumer receives the result of each request, or null if the request must be
-   *     resubmitted once its partition appears in {@link ControllerOutput#completedWrites()}
+   *     resubmitted once its partition appears in {@link ControllerEventEffects#completedWrites()}
    */
-  public ControllerOutput onAlterPartition(
+  public ControllerEventEffects onAlterPartition(
       Collection<IsrChangeRequest> requests,
       BiConsumer<IsrChangeRequest, @Nullable IsrChangeResult> resultConsumer) {
     return process(
@@ -385,7 +386,7 @@ public final class ControllerStateMachine {
    * @param deleted false if the deletion failed; the topic then stays partly deleted until the
    *     broker returns
    */
-  public ControllerOutput onReplicaDeleted(
+  public ControllerEventEffects onReplicaDeleted(
       int replica, TopicPartition topicPartition, boolean deleted) {
     return process(
         output -> {
@@ -396,7 +397,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles the completed deletion of a topic's znodes. */
-  public ControllerOutput onTopicDeleted(String name) {
+  public ControllerEventEffects onTopicDeleted(String name) {
     return process(
         output -> {
           context.topics.remove(name);
@@ -411,7 +412,7 @@ public final class ControllerStateMachine {
    * Handles the failure or recovery of a broker's log directory. Resends LeaderAndIsr to learn
    * which replicas are online.
    */
-  public ControllerOutput onLogDirEvent(int broker) {
+  public ControllerEventEffects onLogDirEvent(int broker) {
     return process(
         output -> {
           Set<Integer> brokerIds = Set.of(broker);
@@ -429,7 +430,8 @@ public final class ControllerStateMachine {
    *
    * @param failed whether each partition's replica has failed
    */
-  public ControllerOutput onLeaderAndIsrResponse(int broker, Map<TopicPartition, Boolean> failed) {
+  public ControllerEventEffects onLeaderAndIsrResponse(
+      int broker, Map<TopicPartition, Boolean> failed) {
     return process(
         output ->
             failed.forEach(
@@ -450,7 +452,7 @@ public final class ControllerStateMachine {
    * Starts moving leadership away from a broker that is shutting down. Once its partitions have no
    * pending writes, {@link #partitionsLedBy} returns those that could not be moved.
    */
-  public ControllerOutput onControlledShutdown(int broker) {
+  public ControllerEventEffects onControlledShutdown(int broker) {
     return process(
         output -> {
           if (context.liveBrokers.containsKey(broker) && context.shuttingDownBrokers.add(broker)) {
@@ -463,7 +465,7 @@ public final class ControllerStateMachine {
    * Reverts {@link #onControlledShutdown} for a broker that keeps running. Resends its partition
    * states, because its replicas may have been stopped.
    */
-  public ControllerOutput onControlledShutdownCancelled(int broker) {
+  public ControllerEventEffects onControlledShutdownCancelled(int broker) {
     return process(
         output -> {
           if (context.shuttingDownBrokers.remove(broker)) {
@@ -498,7 +500,8 @@ public final class ControllerStateMachine {
    * Starts leader elections. {@link PartitionElectionManager#electionStatus} returns the outcome
    * once the partitions have no pending writes.
    */
-  public ControllerOutput onElection(ElectionType type, Collection<TopicPartition> partitions) {
+  public ControllerEventEffects onElection(
+      ElectionType type, Collection<TopicPartition> partitions) {
     return process(output -> elections.elect(type, partitions, output));
   }
 
@@ -507,7 +510,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles reassignments requested through the {@code /admin/reassign_partitions} znode. */
-  public ControllerOutput onReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
+  public ControllerEventEffects onReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
     return process(output -> reassignments.onReassignmentZnode(targets, output));
   }
 
@@ -516,7 +519,7 @@ public final class ControllerStateMachine {
    *
    * @param target the target replicas, or null to cancel the ongoing reassignment
    */
-  public ControllerOutput onReassignment(
+  public ControllerEventEffects onReassignment(
       TopicPartition topicPartition, @Nullable List<Integer> target) {
     return process(output -> reassignments.onRequest(topicPartition, target, output));
   }
@@ -549,9 +552,9 @@ public final class ControllerStateMachine {
     return reassignments.ongoing();
   }
 
-  private void addTopics(Collection<TopicZkSnapshot> snapshots, ControllerOutput output) {
+  private void addTopics(Collection<TopicStateFromZk> snapshots, ControllerEventEffects output) {
     Set<Integer> dataLossSuspects = context.withPossibleDataLoss(context.liveBrokers.keySet());
-    for (TopicZkSnapshot snapshot : snapshots) {
+    for (TopicStateFromZk snapshot : snapshots) {
       ControllerTopicState topic =
           new ControllerTopicState(snapshot.name(), snapshot.znode(), snapshot.version());
       if (context.topics.putIfAbsent(topic.name, topic) != null) {
@@ -586,7 +589,7 @@ public final class ControllerStateMachine {
    * until it is assigned. A topic marked for deletion is not started, because that would recreate
    * deleted replicas and make it visible to clients again.
    */
-  private void startTopic(ControllerTopicState topic, ControllerOutput output) {
+  private void startTopic(ControllerTopicState topic, ControllerEventEffects output) {
     if (context.topicsToDelete.contains(topic.name)) {
       return;
     }
@@ -607,27 +610,28 @@ public final class ControllerStateMachine {
    * Updates the leader and ISR of the partitions on these brokers. The partitions that these
    * brokers lead come first, because clients are waiting for them.
    */
-  private void reconcilePartitionsOn(Set<Integer> brokers, ControllerOutput output) {
+  private void reconcilePartitionsOn(Set<Integer> brokers, ControllerEventEffects output) {
     if (!brokers.isEmpty()) {
       reconcile(p -> p.state != null && brokers.contains(p.state.leader()), output);
       reconcile(p -> p.assignment.replicas().stream().anyMatch(brokers::contains), output);
     }
   }
 
-  private void reconcile(Predicate<ControllerPartitionState> filter, ControllerOutput output) {
+  private void reconcile(
+      Predicate<ControllerPartitionState> filter, ControllerEventEffects output) {
     for (ControllerTopicState topic : context.topics.values()) {
       partitionStateMachine.reconcile(
           topic, topic.partitions.values().stream().filter(filter).toList(), output);
     }
   }
 
-  private ControllerOutput process(Consumer<ControllerOutput> event) {
-    ControllerOutput output = new ControllerOutput();
+  private ControllerEventEffects process(Consumer<ControllerEventEffects> event) {
+    ControllerEventEffects output = new ControllerEventEffects();
     event.accept(output);
     return output.build(context);
   }
 
-  private ControllerOutput onTopic(String name, TopicEvent event) {
+  private ControllerEventEffects onTopic(String name, TopicEvent event) {
     ControllerTopicState topic = context.topics.get(name);
     return process(
         output -> {
@@ -638,7 +642,7 @@ public final class ControllerStateMachine {
   }
 
   private interface TopicEvent {
-    void apply(ControllerTopicState topic, ControllerOutput output);
+    void apply(ControllerTopicState topic, ControllerEventEffects output);
   }
 
   /**
@@ -648,7 +652,7 @@ public final class ControllerStateMachine {
   private void onPartition(
       TopicPartition topicPartition,
       Consumer<ControllerPartitionState> event,
-      ControllerOutput output) {
+      ControllerEventEffects output) {
     ControllerPartitionState partition = context.find(topicPartition);
     if (partition != null) {
       event.accept(partition);

@@ -26,7 +26,8 @@ public final class PartitionElectionManager {
     this.partitionStateMachine = partitionStateMachine;
   }
 
-  void elect(ElectionType type, Collection<TopicPartition> partitions, ControllerOutput output) {
+  void elect(
+      ElectionType type, Collection<TopicPartition> partitions, ControllerEventEffects output) {
     for (TopicPartition topicPartition : partitions) {
       ControllerTopicState topic = context.topics.get(topicPartition.topic());
       ControllerPartitionState partition = context.find(topicPartition);

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.controller.core;
 
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import java.util.Collection;
@@ -35,7 +35,7 @@ final class PartitionStateMachine {
   void reconcile(
       ControllerTopicState topic,
       Collection<ControllerPartitionState> partitions,
-      ControllerOutput output) {
+      ControllerEventEffects output) {
     if (!context.isActive(topic)) {
       return;
     }
@@ -66,7 +66,9 @@ final class PartitionStateMachine {
    * can lead yet.
    */
   private @Nullable PartitionStateZnode desiredState(
-      ControllerTopicState topic, ControllerPartitionState partition, ControllerOutput output) {
+      ControllerTopicState topic,
+      ControllerPartitionState partition,
+      ControllerEventEffects output) {
     PartitionStateZnode state = partition.state;
     partition.completingReassignment =
         partition.canCompleteReassignment()
@@ -153,7 +155,9 @@ final class PartitionStateMachine {
 
   /** Rewrites the partition state with a new leader epoch and notifies all replicas. */
   void bumpLeaderEpoch(
-      ControllerTopicState topic, ControllerPartitionState partition, ControllerOutput output) {
+      ControllerTopicState topic,
+      ControllerPartitionState partition,
+      ControllerEventEffects output) {
     partition.needsEpochBump = true;
     reconcile(topic, List.of(partition), output);
   }
@@ -164,7 +168,9 @@ final class PartitionStateMachine {
    * @see IsrChangeProcessor
    */
   void alterIsr(
-      ControllerPartitionState partition, PartitionStateZnode proposed, ControllerOutput output) {
+      ControllerPartitionState partition,
+      PartitionStateZnode proposed,
+      ControllerEventEffects output) {
     PartitionStateZnode before = partition.state == null ? proposed : partition.state;
     int minIsr = context.minIsr(partition);
     PartitionStateZnode desired =
@@ -178,7 +184,7 @@ final class PartitionStateMachine {
   }
 
   /** Handles the successful write of the pending state. */
-  void onWritten(ControllerPartitionState partition, int version, ControllerOutput output) {
+  void onWritten(ControllerPartitionState partition, int version, ControllerEventEffects output) {
     if (partition.pendingState != null) {
       applyStoredState(partition, partition.pendingState, version, output);
     }
@@ -191,8 +197,8 @@ final class PartitionStateMachine {
    */
   void onConflict(
       ControllerPartitionState partition,
-      TopicZkSnapshot.@Nullable VersionedState found,
-      ControllerOutput output) {
+      TopicStateFromZk.@Nullable VersionedState found,
+      ControllerEventEffects output) {
     if (found == null) {
       recreateState(partition, output);
       return;
@@ -213,8 +219,8 @@ final class PartitionStateMachine {
   /** Handles an ISR change that a leader wrote directly to ZooKeeper (before KIP-497). */
   void onIsrChangeNotification(
       ControllerPartitionState partition,
-      TopicZkSnapshot.VersionedState stored,
-      ControllerOutput output) {
+      TopicStateFromZk.VersionedState stored,
+      ControllerEventEffects output) {
     // If a write is in flight, ignore the notification: the write fails on a version conflict and
     // the state is read then.
     if (partition.pendingState == null
@@ -229,7 +235,7 @@ final class PartitionStateMachine {
    * Recreates an externally deleted state znode from the pending state. Unlike an initial state, it
    * has a leader epoch that no replica has seen and the ISR that holds all acknowledged records.
    */
-  private void recreateState(ControllerPartitionState partition, ControllerOutput output) {
+  private void recreateState(ControllerPartitionState partition, ControllerEventEffects output) {
     ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
     PartitionStateZnode desired = partition.pendingState;
     if (desired == null || topic == null || context.topicsToDelete.contains(topic.name)) {
@@ -244,7 +250,7 @@ final class PartitionStateMachine {
   /**
    * Abandons the pending write. The state is computed again when the partition is next reconciled.
    */
-  static void abortWrite(ControllerPartitionState partition, ControllerOutput output) {
+  static void abortWrite(ControllerPartitionState partition, ControllerEventEffects output) {
     partition.onWriteFailed(false);
     partition.pendingState = null;
     output.markWriteCompleted(partition.topicPartition);
@@ -258,7 +264,7 @@ final class PartitionStateMachine {
       ControllerPartitionState partition,
       PartitionStateZnode state,
       int version,
-      ControllerOutput output) {
+      ControllerEventEffects output) {
     PartitionStateZnode previous = partition.state;
     final boolean isNew = previous == null;
     final int previousLeader = previous == null ? PartitionImage.NO_LEADER : previous.leader();
@@ -297,7 +303,7 @@ final class PartitionStateMachine {
       ControllerPartitionState partition,
       boolean isNew,
       int previousLeader,
-      ControllerOutput output) {
+      ControllerEventEffects output) {
     PartitionStateZnode state = partition.state;
     if (state == null) {
       return;
@@ -322,7 +328,7 @@ final class PartitionStateMachine {
 
   /** Sends newly available brokers the current state of all their partitions. */
   void sendStatesToBrokers(
-      ControllerTopicState topic, Set<Integer> brokerIds, ControllerOutput output) {
+      ControllerTopicState topic, Set<Integer> brokerIds, ControllerEventEffects output) {
     if (!topic.started || topic.deleting) {
       return;
     }

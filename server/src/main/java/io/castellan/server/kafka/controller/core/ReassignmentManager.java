@@ -2,7 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode.Assignment;
 import java.util.ArrayList;
@@ -118,7 +118,9 @@ final class ReassignmentManager {
    * through the znode.
    */
   void onRequest(
-      TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
+      TopicPartition topicPartition,
+      @Nullable List<Integer> target,
+      ControllerEventEffects output) {
     if (validate(topicPartition, target) == null) {
       if (znodeReassignments.remove(topicPartition) != null) {
         output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
@@ -129,7 +131,9 @@ final class ReassignmentManager {
 
   /** Starts, replaces or cancels a partition's reassignment. */
   private void start(
-      TopicPartition topicPartition, @Nullable List<Integer> target, ControllerOutput output) {
+      TopicPartition topicPartition,
+      @Nullable List<Integer> target,
+      ControllerEventEffects output) {
     ControllerTopicState topic = context.topics.get(topicPartition.topic());
     ControllerPartitionState partition = context.find(topicPartition);
     if (topic == null || partition == null) {
@@ -150,7 +154,8 @@ final class ReassignmentManager {
   }
 
   /** Starts the reassignments listed in the znode and removes invalid ones from it. */
-  void onReassignmentZnode(Map<TopicPartition, List<Integer>> targets, ControllerOutput output) {
+  void onReassignmentZnode(
+      Map<TopicPartition, List<Integer>> targets, ControllerEventEffects output) {
     // A reassignment znode without entries must be deleted, because tools cannot submit a
     // reassignment while it exists.
     boolean changed = targets.isEmpty();
@@ -175,7 +180,7 @@ final class ReassignmentManager {
 
   /** Adopts an assignment that has been written to the topic's znode. */
   void onAssignmentWritten(
-      ControllerPartitionState partition, Assignment assignment, ControllerOutput output) {
+      ControllerPartitionState partition, Assignment assignment, ControllerEventEffects output) {
     if (!partition.assignment.equals(assignment)) {
       Set<Integer> previousReplicas = partition.allReplicas();
       assignment.replicas().forEach(previousReplicas::remove);
@@ -190,7 +195,8 @@ final class ReassignmentManager {
   }
 
   /** Drops reassignments that do not fit in the topic's znode. */
-  void onWriteTooLarge(Collection<ControllerPartitionState> partitions, ControllerOutput output) {
+  void onWriteTooLarge(
+      Collection<ControllerPartitionState> partitions, ControllerEventEffects output) {
     boolean znodeChanged = false;
     for (ControllerPartitionState partition : partitions) {
       partition.reassignmentTooLarge = true;
@@ -236,7 +242,7 @@ final class ReassignmentManager {
       ControllerTopicState topic,
       ControllerPartitionState partition,
       PartitionStateZnode state,
-      ControllerOutput output) {
+      ControllerEventEffects output) {
     Set<Integer> all = new LinkedHashSet<>(partition.assignment.replicas());
     Set<Integer> removing = new LinkedHashSet<>(partition.assignment.removing());
     for (int member : state.isr()) {
@@ -252,7 +258,9 @@ final class ReassignmentManager {
 
   /** Deletes the replicas of a cancelled reassignment once the stored ISR contains none of them. */
   void deleteAbandonedReplicas(
-      ControllerPartitionState partition, PartitionStateZnode state, ControllerOutput output) {
+      ControllerPartitionState partition,
+      PartitionStateZnode state,
+      ControllerEventEffects output) {
     if (!partition.needsEpochBump
         && partition.abandonedReplicas.stream().noneMatch(state.isr()::contains)) {
       deleteReplicas(partition, partition.abandonedReplicas, output);
@@ -265,7 +273,9 @@ final class ReassignmentManager {
    * the topic's znode.
    */
   void complete(
-      ControllerTopicState topic, ControllerPartitionState partition, ControllerOutput output) {
+      ControllerTopicState topic,
+      ControllerPartitionState partition,
+      ControllerEventEffects output) {
     List<Integer> removed = partition.assignment.removing();
     partition.assignment = Assignment.of(partition.targetReplicas());
     deleteReplicas(partition, removed, output);
@@ -274,14 +284,16 @@ final class ReassignmentManager {
   }
 
   /** Drops the reassignments of a removed topic from the znode. */
-  void onTopicRemoved(String topic, ControllerOutput output) {
+  void onTopicRemoved(String topic, ControllerEventEffects output) {
     if (znodeReassignments.keySet().removeIf(partition -> partition.topic().equals(topic))) {
       output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
   private static void deleteReplicas(
-      ControllerPartitionState partition, Collection<Integer> replicas, ControllerOutput output) {
+      ControllerPartitionState partition,
+      Collection<Integer> replicas,
+      ControllerEventEffects output) {
     int epoch = partition.state == null ? -1 : partition.state.leaderEpoch();
     for (int replica : replicas) {
       output.addStopReplica(new StopReplica(replica, partition.topicPartition, epoch, false));

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,7 +28,7 @@ final class TopicDeletionManager {
   }
 
   /** Handles topic deletion requests. */
-  void onDeleteRequests(Collection<String> names, ControllerOutput output) {
+  void onDeleteRequests(Collection<String> names, ControllerEventEffects output) {
     for (String name : names) {
       if (!context.config.deleteTopicEnabled() || !context.topics.containsKey(name)) {
         output.write(new ControllerZnodeWrite.RemoveDeleteRequest(name));
@@ -39,14 +39,14 @@ final class TopicDeletionManager {
   }
 
   /** Resumes all requested deletions, which a previous controller may have started. */
-  void resumeDeletions(ControllerOutput output) {
+  void resumeDeletions(ControllerEventEffects output) {
     context.topicsToDelete.forEach(topic -> tryDelete(topic, output));
   }
 
   /**
    * Starts deleting a topic unless it has a write in flight, which could recreate a deleted znode.
    */
-  void tryDelete(String name, ControllerOutput output) {
+  void tryDelete(String name, ControllerEventEffects output) {
     ControllerTopicState topic = context.topics.get(name);
     if (topic == null
         || !context.topicsToDelete.contains(name)
@@ -74,7 +74,7 @@ final class TopicDeletionManager {
    * @return the instructions for all replicas, including offline ones
    */
   Set<StopReplica> stopReplicas(
-      ControllerTopicState topic, boolean delete, ControllerOutput output) {
+      ControllerTopicState topic, boolean delete, ControllerEventEffects output) {
     Set<StopReplica> stops = new HashSet<>();
     for (ControllerPartitionState partition : topic.partitions.values()) {
       for (int replica : partition.allReplicas()) {
@@ -98,7 +98,7 @@ final class TopicDeletionManager {
    * topics are also removed from the metadata again, because a broker that only lost its session
    * still has them.
    */
-  void resendToBrokers(Set<Integer> brokerIds, ControllerOutput output) {
+  void resendToBrokers(Set<Integer> brokerIds, ControllerEventEffects output) {
     if (brokerIds.isEmpty()) {
       return;
     }
@@ -139,7 +139,7 @@ final class TopicDeletionManager {
   }
 
   /** Handles the confirmed deletion of a replica's log. */
-  void onReplicaDeleted(int replica, TopicPartition topicPartition, ControllerOutput output) {
+  void onReplicaDeleted(int replica, TopicPartition topicPartition, ControllerEventEffects output) {
     Set<StopReplica> stops = pendingReplicaDeletions.get(topicPartition.topic());
     if (stops != null
         && stops.remove(
@@ -149,7 +149,7 @@ final class TopicDeletionManager {
     }
   }
 
-  private void maybeDeleteZnodes(String name, ControllerOutput output) {
+  private void maybeDeleteZnodes(String name, ControllerEventEffects output) {
     ControllerTopicState topic = context.topics.get(name);
     Set<StopReplica> stops = pendingReplicaDeletions.get(name);
     if (topic != null && stops != null && stops.isEmpty()) {

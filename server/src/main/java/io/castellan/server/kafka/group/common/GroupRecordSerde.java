@@ -61,7 +61,7 @@ public final class GroupRecordSerde {
 
   /**
    * Deserializes a log record's value and converts it to the in-memory value that a {@link
-   * GroupRecordTable} holds.
+   * LogBackedGroupStateMap} holds.
    *
    * @param value the value, starting at its version prefix; null for a tombstone, which has no row
    */

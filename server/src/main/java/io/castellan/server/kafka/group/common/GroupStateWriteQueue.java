@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * Runs a group's operations and writes their changes to the log, one batch at a time. Owned by its
  * group.
  *
- * <p>A {@link GroupCoordinatorOperation} changes the group's {@link GroupRecordTable}s immediately,
- * so the next operation in the batch sees the changes, but no response is sent until they are
- * committed. Operations that arrive during a write wait and share the next batch, so batches grow
- * with load.
+ * <p>A {@link GroupCoordinatorOperation} changes the group's {@link LogBackedGroupStateMap}s
+ * immediately, so the next operation in the batch sees the changes, but no response is sent until
+ * they are committed. Operations that arrive during a write wait and share the next batch, so
+ * batches grow with load.
  *
  * <p>If a write fails, its changes are undone in reverse order and its operations are rejected.
  * Some records may have reached the log anyway (a timeout is ambiguous), and the next coordinator

@@ -23,7 +23,7 @@ public final class MemberTimeouts {
     boolean awaitsRevocation();
   }
 
-  private final GroupRecordTable<String, ?> members;
+  private final LogBackedGroupStateMap<String, ?> members;
   private final GroupMemberDeadlines sessions = new GroupMemberDeadlines();
   private final GroupMemberDeadlines rebalances = new GroupMemberDeadlines();
 
@@ -35,7 +35,7 @@ public final class MemberTimeouts {
    *
    * @param members the group's members by member id
    */
-  public MemberTimeouts(GroupRecordTable<String, ?> members) {
+  public MemberTimeouts(LogBackedGroupStateMap<String, ?> members) {
     this.members = members;
   }
 

@@ -83,7 +83,7 @@ public final class ConsumerGroup implements ModernGroup {
       long nowMs,
       CoordinatorEffects out) {
     if (request.epoch() < 0) {
-      writeQueue.submit(new ConsumerLeaveOperation(this, request, callback), nowMs, out);
+      writeQueue.submit(new ConsumerGroupLeaveOperation(this, request, callback), nowMs, out);
       return;
     }
     if (tables.members.get(request.memberId()) != null) {

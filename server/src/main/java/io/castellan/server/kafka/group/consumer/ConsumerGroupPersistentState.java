@@ -10,9 +10,9 @@ import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMemberRe
 import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMetadataRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.group.common.GroupEpoch;
-import io.castellan.server.kafka.group.common.GroupRecordCell;
-import io.castellan.server.kafka.group.common.GroupRecordTable;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
+import io.castellan.server.kafka.group.common.LogBackedGroupStateMap;
+import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.netty.buffer.ByteBuf;
@@ -30,44 +30,44 @@ final class ConsumerGroupPersistentState {
   static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(1, 0);
 
   final ConsumerGroupMemberIndex index = new ConsumerGroupMemberIndex();
-  final GroupRecordCell<GroupEpoch> epoch;
+  final LogBackedGroupStateValue<GroupEpoch> epoch;
 
   /** Whether the log has a partition metadata record written by a broker before 4.1. */
-  final GroupRecordCell<Boolean> legacyPartitionMetadata;
+  final LogBackedGroupStateValue<Boolean> legacyPartitionMetadata;
 
-  final GroupRecordTable<String, ConsumerGroupMember> members;
-  final GroupRecordCell<TargetAssignmentEpoch> targetEpoch;
-  final GroupRecordTable<String, Set<TopicIdPartition>> targetAssignments;
-  final GroupRecordTable<String, ConsumerMemberAssignment> currentAssignments;
-  final GroupRecordTable<String, ResolvedRegularExpression> regexes;
+  final LogBackedGroupStateMap<String, ConsumerGroupMember> members;
+  final LogBackedGroupStateValue<TargetAssignmentEpoch> targetEpoch;
+  final LogBackedGroupStateMap<String, Set<TopicIdPartition>> targetAssignments;
+  final LogBackedGroupStateMap<String, ConsumerMemberAssignment> currentAssignments;
+  final LogBackedGroupStateMap<String, ResolvedRegularExpression> regexes;
 
   ConsumerGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
     epoch =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue, INITIAL_GROUP_EPOCH, row -> ConsumerGroupRecordSerde.epoch(groupId, row));
     legacyPartitionMetadata =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue, false, row -> ConsumerGroupRecordSerde.partitionMetadataTombstone(groupId));
     members =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue,
             (memberId, row) -> ConsumerGroupRecordSerde.member(groupId, memberId, row),
             index::onMemberChanged);
     targetEpoch =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue,
             INITIAL_TARGET_EPOCH,
             row -> ConsumerGroupRecordSerde.targetEpoch(groupId, row));
     targetAssignments =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue, (memberId, row) -> ConsumerGroupRecordSerde.target(groupId, memberId, row));
     currentAssignments =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue,
             (memberId, row) -> ConsumerGroupRecordSerde.current(groupId, memberId, row),
             index::onAssignmentChanged);
     regexes =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue, (regex, row) -> ConsumerGroupRecordSerde.regex(groupId, regex, row));
   }
 

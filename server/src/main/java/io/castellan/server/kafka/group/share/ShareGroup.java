@@ -28,7 +28,7 @@ public final class ShareGroup implements ModernGroup {
   final ShareGroupContext context;
   final MemberTimeouts timeouts;
 
-  final ShareStateInitDeleteSender stateSync;
+  final ShareStateLifecycleRequestSender stateSync;
 
   private final String id;
   private final GroupStateWriteQueue writeQueue;
@@ -37,7 +37,7 @@ public final class ShareGroup implements ModernGroup {
   public ShareGroup(String id, ShareGroupContext context, ShardHandle shardHandle) {
     this.id = id;
     this.context = context;
-    this.stateSync = new ShareStateInitDeleteSender(this, context.stateClient());
+    this.stateSync = new ShareStateLifecycleRequestSender(this, context.stateClient());
     this.writeQueue =
         new GroupStateWriteQueue(
             this::updateTargetAssignment,

@@ -5,9 +5,9 @@ import static io.castellan.server.kafka.group.common.GroupRecordSerde.readRow;
 import io.castellan.kafka.protocol.message.ShareGroupRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.group.common.GroupEpoch;
-import io.castellan.server.kafka.group.common.GroupRecordCell;
-import io.castellan.server.kafka.group.common.GroupRecordTable;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
+import io.castellan.server.kafka.group.common.LogBackedGroupStateMap;
+import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.netty.buffer.ByteBuf;
@@ -24,33 +24,33 @@ final class ShareGroupPersistentState {
 
   static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(0, 0);
 
-  final GroupRecordCell<GroupEpoch> epoch;
-  final GroupRecordTable<String, ShareGroupMember> members;
-  final GroupRecordCell<TargetAssignmentEpoch> targetEpoch;
-  final GroupRecordTable<String, Set<TopicIdPartition>> targetAssignments;
-  final GroupRecordTable<String, ShareMemberAssignment> currentAssignments;
-  final GroupRecordCell<ShareStatePartitionMetadata> stateMetadata;
+  final LogBackedGroupStateValue<GroupEpoch> epoch;
+  final LogBackedGroupStateMap<String, ShareGroupMember> members;
+  final LogBackedGroupStateValue<TargetAssignmentEpoch> targetEpoch;
+  final LogBackedGroupStateMap<String, Set<TopicIdPartition>> targetAssignments;
+  final LogBackedGroupStateMap<String, ShareMemberAssignment> currentAssignments;
+  final LogBackedGroupStateValue<ShareStatePartitionMetadata> stateMetadata;
 
   ShareGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
     epoch =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue, INITIAL_GROUP_EPOCH, row -> ShareGroupRecordSerde.epoch(groupId, row));
     members =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.member(groupId, memberId, row));
     targetEpoch =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue,
             INITIAL_TARGET_EPOCH,
             row -> ShareGroupRecordSerde.targetEpoch(groupId, row));
     targetAssignments =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.target(groupId, memberId, row));
     currentAssignments =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.current(groupId, memberId, row));
     stateMetadata =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue,
             ShareStatePartitionMetadata.NONE,
             row -> ShareGroupRecordSerde.statePartitionMetadata(groupId, row));

@@ -69,7 +69,7 @@ public final class StreamsGroup implements ModernGroup {
       CoordinatorEffects out) {
     writeQueue.submit(
         request.body().memberEpoch() < 0
-            ? new StreamsLeaveOperation(manager, request, callback)
+            ? new StreamsGroupLeaveOperation(manager, request, callback)
             : new StreamsHeartbeatOperation(manager, request, callback),
         nowMs,
         out);

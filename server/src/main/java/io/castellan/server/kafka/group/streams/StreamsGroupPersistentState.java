@@ -7,10 +7,10 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMember;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.GroupRecordCell;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
-import io.castellan.server.kafka.group.common.GroupRecordTable;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
+import io.castellan.server.kafka.group.common.LogBackedGroupStateMap;
+import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,12 +29,12 @@ final class StreamsGroupPersistentState {
   private static final TargetMetadata NEVER_ASSIGNED = new TargetMetadata(FIRST_EPOCH, 0);
 
   private final String groupId;
-  final GroupRecordCell<Metadata> group;
-  final GroupRecordCell<TargetMetadata> targetEpoch;
-  private final GroupRecordTable<String, Topology> topology;
-  final GroupRecordTable<String, MemberMetadata> members;
-  final GroupRecordTable<String, SortedMap<TaskId, StreamsTaskRole>> targetAssignments;
-  final GroupRecordTable<String, StreamsMemberAssignment> currentAssignments;
+  final LogBackedGroupStateValue<Metadata> group;
+  final LogBackedGroupStateValue<TargetMetadata> targetEpoch;
+  private final LogBackedGroupStateMap<String, Topology> topology;
+  final LogBackedGroupStateMap<String, MemberMetadata> members;
+  final LogBackedGroupStateMap<String, SortedMap<TaskId, StreamsTaskRole>> targetAssignments;
+  final LogBackedGroupStateMap<String, StreamsMemberAssignment> currentAssignments;
 
   final StreamsTaskOwnerIndex owners = new StreamsTaskOwnerIndex(this::processOf);
   private final Map<String, String> staticMembers = new HashMap<>();
@@ -42,32 +42,32 @@ final class StreamsGroupPersistentState {
   StreamsGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
     this.groupId = groupId;
     this.group =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue,
             NEW_GROUP,
             value ->
                 StreamsGroupRecordSerde.ofGroup(StreamsGroupRecordSerde.GROUP, groupId, value));
     this.targetEpoch =
-        new GroupRecordCell<>(
+        new LogBackedGroupStateValue<>(
             writeQueue,
             NEVER_ASSIGNED,
             value ->
                 StreamsGroupRecordSerde.ofGroup(
                     StreamsGroupRecordSerde.TARGET_EPOCH, groupId, value));
     this.topology =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue,
             (id, value) ->
                 StreamsGroupRecordSerde.ofGroup(StreamsGroupRecordSerde.TOPOLOGY, id, value));
     this.members =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue,
             (id, value) ->
                 StreamsGroupRecordSerde.ofMember(
                     StreamsGroupRecordSerde.MEMBER, groupId, id, value),
             this::onMemberChanged);
     this.targetAssignments =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue,
             (id, tasks) ->
                 StreamsGroupRecordSerde.ofMember(
@@ -76,7 +76,7 @@ final class StreamsGroupPersistentState {
                     id,
                     tasks == null ? null : StreamsGroupRecordSerde.target(tasks)));
     this.currentAssignments =
-        new GroupRecordTable<>(
+        new LogBackedGroupStateMap<>(
             writeQueue,
             (id, current) ->
                 StreamsGroupRecordSerde.ofMember(

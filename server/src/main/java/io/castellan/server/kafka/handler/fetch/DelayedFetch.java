@@ -91,8 +91,8 @@ final class DelayedFetch {
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
     if (!attempt.isFullyRead() || !attempt.isInPageCache() || needsConversion(attempt)) {
-      ColdFetchSlices backfill =
-          ColdFetchSlices.create(backfillScheduler, params.replica() != null);
+      ColdFetchPayloadFactory backfill =
+          ColdFetchPayloadFactory.create(backfillScheduler, params.replica() != null);
       readExecutor.execute(() -> continueOffEventLoop(attempt, backfill));
       return;
     }
@@ -150,14 +150,14 @@ final class DelayedFetch {
    * Continues on a reader lane, so that a consumer reading old data does not block the other
    * connections of its event loop.
    */
-  private void continueOffEventLoop(FetchReadAttempt attempt, ColdFetchSlices backfill) {
+  private void continueOffEventLoop(FetchReadAttempt attempt, ColdFetchPayloadFactory backfill) {
     try (backfill) {
       completeOrDelay(attempt, backfill);
       backfill.readAhead();
     }
   }
 
-  private void completeOrDelay(FetchReadAttempt attempt, ColdFetchSlices backfill) {
+  private void completeOrDelay(FetchReadAttempt attempt, ColdFetchPayloadFactory backfill) {
     boolean ready;
     try {
       attempt.readDeferred();
@@ -183,7 +183,7 @@ final class DelayedFetch {
    *
    * @return false if down-conversion left no data and the fetch can keep waiting
    */
-  private boolean prepare(FetchReadAttempt attempt, ColdFetchSlices backfill) {
+  private boolean prepare(FetchReadAttempt attempt, ColdFetchPayloadFactory backfill) {
     if (!needsConversion(attempt)) {
       attempt.loadIntoPageCache(backfill);
       return true;

@@ -349,7 +349,7 @@ final class FetchReadAttempt {
   /**
    * Loads the results into the page cache. May block on disk, so it must not run on an event loop.
    */
-  void loadIntoPageCache(ColdFetchSlices backfill) {
+  void loadIntoPageCache(ColdFetchPayloadFactory backfill) {
     results.replaceAll(result -> result.loaded(backfill));
   }
 

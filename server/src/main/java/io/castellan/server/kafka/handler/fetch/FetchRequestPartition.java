@@ -22,7 +22,7 @@ public final class FetchRequestPartition {
    * The fetch session's queue of idle partitions that have changed and must be read again; null if
    * the partition is not in a session.
    */
-  private volatile @Nullable WokenFetchSessionPartitions wakeups;
+  private volatile @Nullable FetchSessionReadyPartitions wakeups;
 
   /** The session's last fetch time when this partition was removed from it. */
   private volatile long lastFetchBeforeRemovalMs = Long.MIN_VALUE;
@@ -52,7 +52,7 @@ public final class FetchRequestPartition {
     request = updated;
   }
 
-  void attachToSession(WokenFetchSessionPartitions sessionWakeups) {
+  void attachToSession(FetchSessionReadyPartitions sessionWakeups) {
     wakeups = sessionWakeups;
   }
 
@@ -69,7 +69,7 @@ public final class FetchRequestPartition {
    *     next response
    */
   public void wake(boolean hasRecords) {
-    WokenFetchSessionPartitions sessionWakeups = wakeups;
+    FetchSessionReadyPartitions sessionWakeups = wakeups;
     if (sessionWakeups != null) {
       sessionWakeups.add(this, hasRecords);
     }
@@ -80,7 +80,7 @@ public final class FetchRequestPartition {
    * it.
    */
   public long lastFetchMs() {
-    WokenFetchSessionPartitions sessionWakeups = wakeups;
+    FetchSessionReadyPartitions sessionWakeups = wakeups;
     return sessionWakeups == null ? lastFetchBeforeRemovalMs : sessionWakeups.lastFetchMs();
   }
 

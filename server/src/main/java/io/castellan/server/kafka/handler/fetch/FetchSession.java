@@ -48,7 +48,7 @@ final class FetchSession {
    */
   private final LinkedHashSet<FetchRequestPartition> active = new LinkedHashSet<>();
 
-  private final WokenFetchSessionPartitions wakeups = new WokenFetchSessionPartitions();
+  private final FetchSessionReadyPartitions wakeups = new FetchSessionReadyPartitions();
   private long lastWakeAllMs;
   private int epoch = FIRST_EPOCH;
   private volatile long lastUsedMs;
@@ -192,7 +192,7 @@ final class FetchSession {
     caughtUp.forEach(active::remove);
   }
 
-  WokenFetchSessionPartitions wakeups() {
+  FetchSessionReadyPartitions wakeups() {
     return wakeups;
   }
 

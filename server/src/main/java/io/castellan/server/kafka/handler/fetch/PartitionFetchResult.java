@@ -131,7 +131,7 @@ record PartitionFetchResult(
    * Returns this result with its records loaded into the page cache, or an error result if they
    * cannot be read.
    */
-  PartitionFetchResult loaded(ColdFetchSlices backfill) {
+  PartitionFetchResult loaded(ColdFetchPayloadFactory backfill) {
     if (slice == null || slice.isLikelyCached()) {
       return this;
     }

@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.CompactedSegmentGroup;
-import io.castellan.server.kafka.log.CompactionPass;
+import io.castellan.server.kafka.log.CompactedSegmentReplacement;
+import io.castellan.server.kafka.log.CompactionPassResult;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.producer.ProducerLastRecord;
@@ -31,11 +31,11 @@ import java.util.Map;
  *
  * <p>Runs off the log's lane, on a thread that may block on disk. It reads the segments of one
  * {@link LogView} and retains each only while reading it. The log is unchanged until its lane swaps
- * a {@link CompactedSegmentGroup} in ({@link PartitionLog#replaceSegments}), which succeeds only if
- * the source segments are still part of the log. Retention and truncation therefore never wait for
- * a compaction.
+ * a {@link CompactedSegmentReplacement} in ({@link PartitionLog#replaceSegments}), which succeeds
+ * only if the source segments are still part of the log. Retention and truncation therefore never
+ * wait for a compaction.
  */
-public final class LogCompaction implements CompactionPass, AutoCloseable {
+public final class LogCompaction implements CompactionPassResult, AutoCloseable {
 
   private final PartitionLog log;
   private final TopicPartition topicPartition;
@@ -200,7 +200,7 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
    * @throws LogCleaningAbortedException if the cleaner is stopping or a source segment was deleted
    * @throws StorageException if a segment is corrupt or cannot be read or written
    */
-  public CompactedSegmentGroup cleanNext(Map<Long, ProducerLastRecord> producers) {
+  public CompactedSegmentReplacement cleanNext(Map<Long, ProducerLastRecord> producers) {
     List<LogSegment> sources = groups.get(nextGroup++);
     LogSegment cleaned =
         LogSegment.create(directory, sources.get(0).baseOffset(), SegmentFiles.CLEANED, nowMs);
@@ -227,10 +227,10 @@ public final class LogCompaction implements CompactionPass, AutoCloseable {
       // Retention uses the modification time if the records have no timestamps.
       cleaned.setLastModifiedMs(sources.get(sources.size() - 1).lastModifiedMs());
       done = true;
-      return new CompactedSegmentGroup(cleaned, sources, truncationCount());
+      return new CompactedSegmentReplacement(cleaned, sources, truncationCount());
     } finally {
       if (!done) {
-        new CompactedSegmentGroup(cleaned, sources, truncationCount()).discard();
+        new CompactedSegmentReplacement(cleaned, sources, truncationCount()).discard();
       }
     }
   }

@@ -219,7 +219,10 @@ public final class LogSegment {
     return pending != null && pending.isDamaged();
   }
 
-  /** Schedules a {@linkplain PartitionLog#repair repair} of the log on its lane. Thread-safe. */
+  /**
+   * Schedules a {@linkplain io.castellan.server.kafka.log.PartitionLog#repair repair} of the log on
+   * its lane. Thread-safe.
+   */
   public void requestRepair() {
     openFiles.requestRepair(directory());
   }

@@ -4,8 +4,8 @@ import io.castellan.server.storage.StorageException;
 
 /**
  * The CRC check of the batches between the recovery point and the recovery mark ({@code
- * LogRecoveryStartMarkFile}), which recovery skipped. They were never fsynced, so a volume that was
- * detached or restored from a snapshot may have lost them without a reboot.
+ * MidSegmentRecoveryPointFile}), which recovery skipped. They were never fsynced, so a volume that
+ * was detached or restored from a snapshot may have lost them without a reboot.
  *
  * <p>One background thread calls {@link #verifyNextChunk} until all are verified. A reader on any
  * thread that reaches a batch before that thread verifies the batches that it is about to return. A

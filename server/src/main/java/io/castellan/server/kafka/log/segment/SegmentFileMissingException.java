@@ -7,7 +7,7 @@ import java.nio.file.Path;
 /**
  * Thrown when a segment's file does not exist. Usually the reader's view is stale and the log has
  * deleted the segment. Otherwise the file was deleted externally and the log must be {@linkplain
- * PartitionLog#repair repaired}.
+ * io.castellan.server.kafka.log.PartitionLog#repair repaired}.
  */
 public final class SegmentFileMissingException extends StorageException {
   private static final long serialVersionUID = 1L;

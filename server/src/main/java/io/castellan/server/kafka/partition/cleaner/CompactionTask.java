@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition.cleaner;
 
-import io.castellan.server.kafka.log.CompactedSegmentGroup;
+import io.castellan.server.kafka.log.CompactedSegmentReplacement;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.SegmentFlushTask;
 import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
@@ -144,7 +144,7 @@ public final class CompactionTask {
                 clean -> onCleanerOffsetUpdated(Boolean.TRUE.equals(clean)));
             return;
           }
-          CompactedSegmentGroup cleaned = running.cleanNext(producers);
+          CompactedSegmentReplacement cleaned = running.cleanNext(producers);
           swapState = SwapState.NOT_STARTED;
           runOnLogLane(
               partitionLog -> replace(partitionLog, cleaned),
@@ -157,7 +157,7 @@ public final class CompactionTask {
    * record of each producer, or null if the log has changed or is being moved to another directory.
    */
   private @Nullable Map<Long, ProducerLastRecord> replace(
-      PartitionLog partitionLog, CompactedSegmentGroup cleaned) {
+      PartitionLog partitionLog, CompactedSegmentReplacement cleaned) {
     swapState = SwapState.STARTED;
     if (partition.isMoving()
         || !partitionLog.replaceSegments(cleaned, partition.lane().clock().wallClockMs())) {
@@ -169,7 +169,7 @@ public final class CompactionTask {
 
   private void onReplaced(
       LogCompaction running,
-      CompactedSegmentGroup cleaned,
+      CompactedSegmentReplacement cleaned,
       @Nullable Map<Long, ProducerLastRecord> producers) {
     runStep(
         () -> {

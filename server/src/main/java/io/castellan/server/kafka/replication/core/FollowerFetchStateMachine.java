@@ -52,7 +52,7 @@ public final class FollowerFetchStateMachine {
   public record TruncateFullyAndStartAt(long offset) implements Step {}
 
   private final boolean truncatesOnFetch;
-  private final FollowerLogEpochView log;
+  private final FollowerTruncationLogView log;
   private final ArrayDeque<Step> pendingSteps = new ArrayDeque<>(2);
 
   /**
@@ -61,7 +61,7 @@ public final class FollowerFetchStateMachine {
    * @param truncatesOnFetch whether Fetch v12 or later is used
    * @param log the follower's log
    */
-  public FollowerFetchStateMachine(boolean truncatesOnFetch, FollowerLogEpochView log) {
+  public FollowerFetchStateMachine(boolean truncatesOnFetch, FollowerTruncationLogView log) {
     this.truncatesOnFetch = truncatesOnFetch;
     this.log = log;
     int latest = log.latestEpoch();

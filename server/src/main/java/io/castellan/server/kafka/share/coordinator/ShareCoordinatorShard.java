@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShareCoordinatorShard implements CoordinatorShard {
   private final int updatesPerSnapshot;
-  private final Map<SharePartitionKey, ShareCoordinatorPartitionEntry> entries = new HashMap<>();
+  private final Map<SharePartitionKey, ShareCoordinatorPartitionWriteQueue> entries =
+      new HashMap<>();
 
   /**
    * Creates an empty shard.
@@ -37,8 +38,8 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   // ---- request handling ----
 
-  private ShareCoordinatorPartitionEntry entry(SharePartitionKey key) {
-    return entries.computeIfAbsent(key, ShareCoordinatorPartitionEntry::new);
+  private ShareCoordinatorPartitionWriteQueue entry(SharePartitionKey key) {
+    return entries.computeIfAbsent(key, ShareCoordinatorPartitionWriteQueue::new);
   }
 
   /**
@@ -56,7 +57,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorEffects out) {
-    ShareCoordinatorPartitionEntry entry = entry(key);
+    ShareCoordinatorPartitionWriteQueue entry = entry(key);
     entry.submit(
         (now, next) -> {
           ShareCoordinatorPartitionState before = entry.state;
@@ -97,7 +98,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback,
       long nowMs,
       CoordinatorEffects out) {
-    ShareCoordinatorPartitionEntry entry = entries.get(key);
+    ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     Consumer<ErrorCode> onError = error -> callback.accept(error, null);
     if (entry == null) {
       out.respond(onError, ErrorCode.INVALID_REQUEST);
@@ -146,7 +147,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorEffects out) {
-    ShareCoordinatorPartitionEntry entry = entries.get(update.key());
+    ShareCoordinatorPartitionWriteQueue entry = entries.get(update.key());
     if (entry == null) {
       out.respond(callback, ErrorCode.INVALID_REQUEST);
       return;
@@ -193,7 +194,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   /** Deletes a share partition's state. Succeeds if there is none. */
   public void delete(
       SharePartitionKey key, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
-    ShareCoordinatorPartitionEntry entry = entries.get(key);
+    ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     if (entry == null) {
       out.respond(callback, ErrorCode.NONE);
       return;
@@ -213,7 +214,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   /** Returns the summary of a share partition's state. */
   public SharePartitionStateSummary summary(SharePartitionKey key) {
-    ShareCoordinatorPartitionEntry entry = entries.get(key);
+    ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     ShareCoordinatorPartitionState state = entry == null ? null : entry.state;
     return state == null
         ? SharePartitionStateSummary.NONE
@@ -230,9 +231,9 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    * @param callback receives {@code NONE} once all snapshots are written, or the first error
    */
   public void snapshotAll(Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
-    entries.values().removeIf(ShareCoordinatorPartitionEntry::isUnused);
+    entries.values().removeIf(ShareCoordinatorPartitionWriteQueue::isUnused);
     ResultAggregator aggregator = new ResultAggregator(entries.size() + 1, callback);
-    for (ShareCoordinatorPartitionEntry entry : entries.values()) {
+    for (ShareCoordinatorPartitionWriteQueue entry : entries.values()) {
       entry.submit(
           (now, next) -> {
             ShareCoordinatorPartitionState before = entry.state;
@@ -282,7 +283,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
               ShareGroupStateRecordSerde.read(ShareStateRecord.Snapshot.class, value));
       entry(recordKey.shareKey()).state = state;
     } else {
-      ShareCoordinatorPartitionEntry entry = entries.get(recordKey.shareKey());
+      ShareCoordinatorPartitionWriteQueue entry = entries.get(recordKey.shareKey());
       ShareStateRecord.Update update =
           ShareGroupStateRecordSerde.read(ShareStateRecord.Update.class, value);
       if (entry != null && entry.state != null) {
@@ -310,7 +311,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {}
+      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {}
 
   /**
    * Does nothing when a transaction commits. No coordinator writes transactionally to the share

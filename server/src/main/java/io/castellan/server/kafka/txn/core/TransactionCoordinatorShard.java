@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
@@ -241,7 +241,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch, PendingTransactionalKeys pending, long nowMs, CoordinatorEffects out) {
+      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {
     endTxnProcessor.setCoordinatorEpoch(leaderEpoch);
     for (TransactionalIdCoordinatorState entry : entries.values()) {
       TransactionMetadata current = entry.current;

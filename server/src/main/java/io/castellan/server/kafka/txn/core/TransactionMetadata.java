@@ -28,7 +28,7 @@ public record TransactionMetadata(
     Set<TopicPartition> partitions,
     long startMs,
     long updatedMs,
-    ProducerEpochBumpState epochBump) {
+    TransactionV2ProducerState epochBump) {
   /** The start time before a producer's first transaction. */
   static final long NO_TIMESTAMP = -1;
 
@@ -55,7 +55,7 @@ public record TransactionMetadata(
         Set.of(),
         NO_TIMESTAMP,
         nowMs,
-        ProducerEpochBumpState.NONE);
+        TransactionV2ProducerState.NONE);
   }
 
   /** Returns whether the epoch cannot be bumped for the same producer id. */
@@ -80,12 +80,12 @@ public record TransactionMetadata(
         all,
         start,
         nowMs,
-        ProducerEpochBumpState.of(bumpsEpoch));
+        TransactionV2ProducerState.of(bumpsEpoch));
   }
 
   /** Prepares a commit or abort that keeps the producer epoch (transaction V1). */
   TransactionMetadata prepareEnd(boolean committed, long nowMs) {
-    return prepareEnd(committed, epoch, ProducerEpochBumpState.NONE, nowMs);
+    return prepareEnd(committed, epoch, TransactionV2ProducerState.NONE, nowMs);
   }
 
   /**
@@ -96,10 +96,10 @@ public record TransactionMetadata(
    * @param spareProducerId the next producer id, used if the epoch is exhausted
    */
   TransactionMetadata prepareEndWithEpochBump(boolean committed, long spareProducerId, long nowMs) {
-    ProducerEpochBumpState nextEpochBump =
+    TransactionV2ProducerState nextEpochBump =
         isEpochExhausted(epoch)
-            ? ProducerEpochBumpState.withNextProducerId(spareProducerId)
-            : ProducerEpochBumpState.BUMP;
+            ? TransactionV2ProducerState.withNextProducerId(spareProducerId)
+            : TransactionV2ProducerState.BUMP;
     return prepareEnd(committed, (short) (epoch + 1), nextEpochBump, nowMs);
   }
 
@@ -117,12 +117,12 @@ public record TransactionMetadata(
     return prepareEnd(
         false,
         (short) Math.min(fencingEpoch, Short.MAX_VALUE),
-        ProducerEpochBumpState.of(epochBump.bumpsEpoch()),
+        TransactionV2ProducerState.of(epochBump.bumpsEpoch()),
         nowMs);
   }
 
   private TransactionMetadata prepareEnd(
-      boolean committed, short markerEpoch, ProducerEpochBumpState nextEpochBump, long nowMs) {
+      boolean committed, short markerEpoch, TransactionV2ProducerState nextEpochBump, long nowMs) {
     return transitionTo(
         committed ? KafkaTransactionState.PREPARE_COMMIT : KafkaTransactionState.PREPARE_ABORT,
         producerId,
@@ -145,7 +145,7 @@ public record TransactionMetadata(
         startMs,
         nowMs,
         epochBump.hasNextProducerId()
-            ? new ProducerEpochBumpState(true, producerId, RecordBatch.NO_PRODUCER_ID)
+            ? new TransactionV2ProducerState(true, producerId, RecordBatch.NO_PRODUCER_ID)
             : epochBump);
   }
 
@@ -156,7 +156,7 @@ public record TransactionMetadata(
       Set<TopicPartition> nextPartitions,
       long nextStartMs,
       long nowMs,
-      ProducerEpochBumpState nextEpochBump) {
+      TransactionV2ProducerState nextEpochBump) {
     return new TransactionMetadata(
         id,
         nextProducerId,

@@ -16,7 +16,7 @@ import java.util.TreeSet;
 /**
  * Serializes {@code __transaction_state} records: an int16 version followed by the message fields.
  *
- * <p>Version 1 adds the {@link ProducerEpochBumpState}. Apache Kafka reads it from 3.4.1 on and
+ * <p>Version 1 adds the {@link TransactionV2ProducerState}. Apache Kafka reads it from 3.4.1 on and
  * ignores unknown fields (KIP-915). Older brokers stop loading at the first such record and miss
  * all later ids, so it is written only while {@code transaction.version} is finalized, which rules
  * them out. After a downgrade such records remain until compaction removes them, which has no time
@@ -42,8 +42,8 @@ final class TransactionStateRecordSerde {
    * @param useV1Records whether all brokers can read version 1
    */
   static CoordinatorRecord of(TransactionMetadata transaction, boolean useV1Records) {
-    ProducerEpochBumpState epochBump =
-        useV1Records ? transaction.epochBump() : ProducerEpochBumpState.NONE;
+    TransactionV2ProducerState epochBump =
+        useV1Records ? transaction.epochBump() : TransactionV2ProducerState.NONE;
     return new CoordinatorRecord(
         key(transaction.id()),
         serialize(
@@ -112,7 +112,7 @@ final class TransactionStateRecordSerde {
         partitions,
         stored.transactionStartTimestampMs(),
         stored.transactionLastUpdateTimestampMs(),
-        new ProducerEpochBumpState(
+        new TransactionV2ProducerState(
             stored.clientTransactionVersion() >= TxnMarkers.TRANSACTION_V2,
             stored.previousProducerId() == stored.producerId() ? NONE : stored.previousProducerId(),
             stored.nextProducerId()));

@@ -16,7 +16,7 @@ import java.util.function.Function;
 
 /**
  * Sends AddPartitionsToTxn requests to the transaction coordinator on one other broker.
- * Transactions are batched by a {@link BatchingChannel}.
+ * Transactions are batched by a {@link InterBrokerRequestBatcher}.
  */
 public final class AddPartitionsToTxnChannel {
   /**
@@ -31,7 +31,8 @@ public final class AddPartitionsToTxnChannel {
    */
   private static final int MIN_VERIFY_VERSION = 4;
 
-  private final BatchingChannel<String, PendingRequest, AddPartitionsToTxn.Response> channel;
+  private final InterBrokerRequestBatcher<String, PendingRequest, AddPartitionsToTxn.Response>
+      channel;
 
   private record PendingRequest(
       AddPartitionsToTxnBatcher.BatchKey key,
@@ -44,7 +45,7 @@ public final class AddPartitionsToTxnChannel {
    * @param loop the client's event loop
    */
   public AddPartitionsToTxnChannel(InterBrokerClient client, Executor loop) {
-    this.channel = new BatchingChannel<>(client, loop, new AddPartitionsProtocol());
+    this.channel = new InterBrokerRequestBatcher<>(client, loop, new AddPartitionsProtocol());
   }
 
   /** Queues a request. Thread-safe. */
@@ -56,7 +57,8 @@ public final class AddPartitionsToTxnChannel {
   }
 
   private static final class AddPartitionsProtocol
-      implements BatchingChannel.Protocol<String, PendingRequest, AddPartitionsToTxn.Response> {
+      implements InterBrokerRequestBatcher.Protocol<
+          String, PendingRequest, AddPartitionsToTxn.Response> {
     @Override
     public ApiKey api() {
       return ApiKey.ADD_PARTITIONS_TO_TXN;

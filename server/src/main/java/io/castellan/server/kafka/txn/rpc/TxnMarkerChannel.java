@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends WriteTxnMarkers requests to one other broker. Markers are batched by a {@link
- * BatchingChannel}.
+ * InterBrokerRequestBatcher}.
  */
 public final class TxnMarkerChannel {
   /** The WriteTxnMarkers version that carries the transaction version (KIP-1228). */
   private static final int MAX_VERSION = 2;
 
-  private final BatchingChannel<Long, PendingMarker, WriteTxnMarkers.Response> channel;
+  private final InterBrokerRequestBatcher<Long, PendingMarker, WriteTxnMarkers.Response> channel;
 
   /** A transaction's marker for some of its partitions. */
   private record PendingMarker(
@@ -42,7 +42,7 @@ public final class TxnMarkerChannel {
    * @param loop the client's event loop
    */
   public TxnMarkerChannel(InterBrokerClient client, Executor loop) {
-    this.channel = new BatchingChannel<>(client, loop, new MarkerProtocol());
+    this.channel = new InterBrokerRequestBatcher<>(client, loop, new MarkerProtocol());
   }
 
   /**
@@ -58,7 +58,7 @@ public final class TxnMarkerChannel {
   }
 
   private static final class MarkerProtocol
-      implements BatchingChannel.Protocol<Long, PendingMarker, WriteTxnMarkers.Response> {
+      implements InterBrokerRequestBatcher.Protocol<Long, PendingMarker, WriteTxnMarkers.Response> {
     @Override
     public ApiKey api() {
       return ApiKey.WRITE_TXN_MARKERS;

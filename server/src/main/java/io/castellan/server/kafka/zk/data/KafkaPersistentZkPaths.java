@@ -17,7 +17,7 @@ public final class KafkaPersistentZkPaths {
           "/config",
           ConfigChangeNotificationZnode.PARENT,
           "/admin",
-          DeleteTopicZnode.PARENT,
+          TopicDeletionMarkerZnode.PARENT,
           BROKER_SEQUENCE_ID,
           PartitionListZnodeFormat.ISR_CHANGE_PARENT,
           ProducerIdBlockZnode.PATH,

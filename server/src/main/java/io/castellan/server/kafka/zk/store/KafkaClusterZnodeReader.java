@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.TopicZkSnapshot;
+import io.castellan.server.kafka.controller.core.TopicStateFromZk;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -102,13 +102,13 @@ public final class KafkaClusterZnodeReader {
   public void topics(
       Collection<String> names,
       Map<String, TopicImage> visibleTopics,
-      Consumer<List<TopicZkSnapshot>> done) {
-    Map<String, Map<Integer, TopicZkSnapshot.VersionedState>> prefetched = new HashMap<>();
+      Consumer<List<TopicStateFromZk>> done) {
+    Map<String, Map<Integer, TopicStateFromZk.VersionedState>> prefetched = new HashMap<>();
     List<StateRead> expectedStates = new ArrayList<>();
     for (String name : names) {
       TopicImage topic = visibleTopics.get(name);
       if (topic != null) {
-        Map<Integer, TopicZkSnapshot.VersionedState> states = new HashMap<>();
+        Map<Integer, TopicStateFromZk.VersionedState> states = new HashMap<>();
         topic
             .partitions()
             .forEach(
@@ -117,11 +117,11 @@ public final class KafkaClusterZnodeReader {
         prefetched.put(name, states);
       }
     }
-    List<TopicZkSnapshot> topics = new ArrayList<>();
+    List<TopicStateFromZk> topics = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(next -> assignments(names, topics, next), next -> states(expectedStates, next)),
         () -> {
-          for (TopicZkSnapshot topic : topics) {
+          for (TopicStateFromZk topic : topics) {
             topic.states().putAll(prefetched.getOrDefault(topic.name(), Map.of()));
           }
           states(missingStates(topics), () -> done.accept(topics));
@@ -145,9 +145,9 @@ public final class KafkaClusterZnodeReader {
                             .orElse(0))));
   }
 
-  private static List<StateRead> missingStates(Collection<TopicZkSnapshot> topics) {
+  private static List<StateRead> missingStates(Collection<TopicStateFromZk> topics) {
     List<StateRead> missing = new ArrayList<>();
-    for (TopicZkSnapshot topic : topics) {
+    for (TopicStateFromZk topic : topics) {
       for (int partition : topic.znode().partitions().keySet()) {
         if (!topic.states().containsKey(partition)) {
           missing.add(new StateRead(topic.name(), partition, topic.states()));
@@ -161,9 +161,9 @@ public final class KafkaClusterZnodeReader {
    * Reads newly created topics, skipping the state reads for those that have no partitions znode
    * yet.
    */
-  public void newTopics(Collection<String> names, Consumer<List<TopicZkSnapshot>> done) {
+  public void newTopics(Collection<String> names, Consumer<List<TopicStateFromZk>> done) {
     Set<String> withPartitionsZnode = new HashSet<>();
-    List<TopicZkSnapshot> topics = new ArrayList<>();
+    List<TopicStateFromZk> topics = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(
             next ->
@@ -190,7 +190,7 @@ public final class KafkaClusterZnodeReader {
                 () -> done.accept(topics)));
   }
 
-  private void assignments(Collection<String> names, List<TopicZkSnapshot> topics, Runnable done) {
+  private void assignments(Collection<String> names, List<TopicStateFromZk> topics, Runnable done) {
     znodes.forEach(
         names,
         (name, next) ->
@@ -201,7 +201,7 @@ public final class KafkaClusterZnodeReader {
                   if (result.error() == KeeperError.SESSION_EXPIRED) {
                     return;
                   }
-                  TopicZkSnapshot topic = parseOrNull(result, node -> assignment(name, node));
+                  TopicStateFromZk topic = parseOrNull(result, node -> assignment(name, node));
                   if (topic != null) {
                     topics.add(topic);
                   }
@@ -213,21 +213,21 @@ public final class KafkaClusterZnodeReader {
   /**
    * Reads and watches a topic's assignment. The callback receives null if the topic does not exist.
    */
-  public void topic(String name, Consumer<@Nullable TopicZkSnapshot> done) {
+  public void topic(String name, Consumer<@Nullable TopicStateFromZk> done) {
     znodes.read(
         TopicZnode.path(name),
         true,
         result -> done.accept(parseOrNull(result, node -> assignment(name, node))));
   }
 
-  private static TopicZkSnapshot assignment(String topic, GetData.Response node) {
-    return new TopicZkSnapshot(
+  private static TopicStateFromZk assignment(String topic, GetData.Response node) {
+    return new TopicStateFromZk(
         topic, TopicZnode.decode(topic, node.data()), node.stat().version(), new HashMap<>());
   }
 
   /** Reads a partition's state. The callback receives null if there is none. */
   public void state(
-      String topic, int partition, Consumer<TopicZkSnapshot.@Nullable VersionedState> done) {
+      String topic, int partition, Consumer<TopicStateFromZk.@Nullable VersionedState> done) {
     znodes.read(
         PartitionStateZnode.path(topic, partition),
         false,
@@ -243,7 +243,7 @@ public final class KafkaClusterZnodeReader {
    */
   public void stateIfReadable(
       TopicPartition partition,
-      Consumer<TopicZkSnapshot.@Nullable VersionedState> done,
+      Consumer<TopicStateFromZk.@Nullable VersionedState> done,
       Runnable unreadable) {
     String path = PartitionStateZnode.path(partition.topic(), partition.partition());
     znodes.read(
@@ -254,7 +254,7 @@ public final class KafkaClusterZnodeReader {
             done.accept(null);
             return;
           }
-          TopicZkSnapshot.VersionedState state =
+          TopicStateFromZk.VersionedState state =
               parseOrNull(
                   result, node -> parseState(partition.topic(), partition.partition(), node));
           if (state != null) {
@@ -265,9 +265,9 @@ public final class KafkaClusterZnodeReader {
         });
   }
 
-  private static TopicZkSnapshot.VersionedState parseState(
+  private static TopicStateFromZk.VersionedState parseState(
       String topic, int partition, GetData.Response node) {
-    return new TopicZkSnapshot.VersionedState(
+    return new TopicStateFromZk.VersionedState(
         PartitionStateZnode.decode(topic, partition, node.data()), node.stat().version());
   }
 
@@ -345,7 +345,7 @@ public final class KafkaClusterZnodeReader {
 
   /** A partition whose state is to be read, and the map that receives it. */
   private record StateRead(
-      String topic, int partition, Map<Integer, TopicZkSnapshot.VersionedState> states) {
+      String topic, int partition, Map<Integer, TopicStateFromZk.VersionedState> states) {
     String path() {
       return PartitionStateZnode.path(topic, partition);
     }
@@ -359,11 +359,11 @@ public final class KafkaClusterZnodeReader {
         reads,
         StateRead::path,
         (read, result) -> {
-          TopicZkSnapshot.VersionedState state =
+          TopicStateFromZk.VersionedState state =
               parseOrNull(
                   result,
                   node ->
-                      new TopicZkSnapshot.VersionedState(
+                      new TopicStateFromZk.VersionedState(
                           parsedStates.computeIfAbsent(
                               text(node.data()),
                               text ->

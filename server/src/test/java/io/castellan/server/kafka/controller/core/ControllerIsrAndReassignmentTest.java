@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
@@ -75,11 +75,11 @@ final class ControllerIsrAndReassignmentTest {
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicZkSnapshot(
+            new TopicStateFromZk(
                 "t",
                 new TopicZnode(new TreeMap<>(Map.of(0, Assignment.of(List.of(1, 2)))), null),
                 0,
-                Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1), 12)))),
+                Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1), 12)))),
         Set.of());
     assertEquals(ErrorCode.NOT_CONTROLLER, isrChangeError(1, 5, 12, 1, 2));
     controller.onTopicWritten("t", 1);
@@ -105,7 +105,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     lastOutput =
         controller.onIsrChangeNotification(
-            T0, new TopicZkSnapshot.VersionedState(state(1, 5, 1, 2), 13));
+            T0, new TopicStateFromZk.VersionedState(state(1, 5, 1, 2), 13));
     assertTrue(lastOutput.leaderAndIsrUpdates().isEmpty());
     assertEquals(List.of(1, 2), publishedPartition().isr());
   }
@@ -177,7 +177,8 @@ final class ControllerIsrAndReassignmentTest {
         List.of(new ControllerZnodeWrite.CreateStates("u", Map.of(0, state(2, 0, 2)))),
         controller
             .onNewTopics(
-                List.of(new TopicZkSnapshot("u", topic(Assignment.of(List.of(1, 2))), 0, Map.of())))
+                List.of(
+                    new TopicStateFromZk("u", topic(Assignment.of(List.of(1, 2))), 0, Map.of())))
             .writes());
   }
 
@@ -298,11 +299,11 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2, 3),
             List.of(
-                new TopicZkSnapshot(
+                new TopicStateFromZk(
                     "t",
                     topic(Assignment.of(List.of(1, 2))),
                     3,
-                    Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1, 2, 3), 12)))),
+                    Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1, 2, 3), 12)))),
             Set.of());
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
@@ -355,10 +356,10 @@ final class ControllerIsrAndReassignmentTest {
   @Test
   void rejectsCancellationThatWouldDeleteAllIsrMembers() {
     Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3, 2), List.of(1));
-    TopicZkSnapshot.VersionedState state = new TopicZkSnapshot.VersionedState(state(3, 5, 3), 12);
+    TopicStateFromZk.VersionedState state = new TopicStateFromZk.VersionedState(state(3, 5, 3), 12);
     controller.start(
         brokers(2, 3, 4),
-        List.of(new TopicZkSnapshot("t", topic(reassigning), 3, Map.of(0, state))),
+        List.of(new TopicStateFromZk("t", topic(reassigning), 3, Map.of(0, state))),
         Set.of());
     for (@Nullable List<Integer> target : Arrays.asList(null, List.of(4), List.of(2))) {
       assertEquals(
@@ -461,7 +462,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
     controller.onIsrChangeNotification(
-        T0, new TopicZkSnapshot.VersionedState(state(1, 6, 1, 4), 14));
+        T0, new TopicStateFromZk.VersionedState(state(1, 6, 1, 4), 14));
     controller.onElection(ElectionType.PREFERRED, List.of(T0));
     controller.onStateWritten(T0, 15);
     controller.onReassignment(T0, null);
@@ -469,7 +470,7 @@ final class ControllerIsrAndReassignmentTest {
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 15)), lastOutput.writes());
     lastOutput =
-        controller.onStateConflict(T0, new TopicZkSnapshot.VersionedState(state(4, 7, 4), 16));
+        controller.onStateConflict(T0, new TopicStateFromZk.VersionedState(state(4, 7, 4), 16));
     assertEquals(List.of(), lastOutput.stopReplicas());
     assertEquals(
         List.of(
@@ -489,7 +490,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicZkSnapshot(
+            new TopicStateFromZk(
                 "t",
                 new TopicZnode(new TreeMap<>(Map.of(0, onBroker1, 1, onBroker1)), ID),
                 0,
@@ -516,11 +517,11 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicZkSnapshot(
+                new TopicStateFromZk(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1, 2), 12)))),
+                    Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1, 2), 12)))),
             Set.of());
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
@@ -534,11 +535,11 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicZkSnapshot(
+                new TopicStateFromZk(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(0, new TopicZkSnapshot.VersionedState(state(1, 5, 1), 12)))),
+                    Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1), 12)))),
             Set.of());
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
@@ -612,7 +613,7 @@ final class ControllerIsrAndReassignmentTest {
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 13)), lastOutput.writes());
   }
 
-  private ControllerOutput lastOutput = new ControllerOutput();
+  private ControllerEventEffects lastOutput = new ControllerEventEffects();
 
   private void start(
       Map<Integer, BrokerImage> brokers, List<Integer> replicas, PartitionStateZnode state) {
@@ -620,11 +621,11 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers,
             List.of(
-                new TopicZkSnapshot(
+                new TopicStateFromZk(
                     "t",
                     topic(Assignment.of(replicas)),
                     0,
-                    Map.of(0, new TopicZkSnapshot.VersionedState(state, 12)))),
+                    Map.of(0, new TopicStateFromZk.VersionedState(state, 12)))),
             Set.of());
     assertEquals(List.of(), lastOutput.writes());
   }

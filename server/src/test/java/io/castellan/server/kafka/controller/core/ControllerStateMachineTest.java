@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -48,14 +48,14 @@ final class ControllerStateMachineTest {
   @Test
   void electsLeaderForNewTopicAndNotifiesReplicas() {
     start(brokers(1, 2), List.of());
-    ControllerOutput output =
+    ControllerEventEffects output =
         applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(2, 1, 3))))));
     assertEquals(
         List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 0, 2, 1)))),
         output.writes());
     assertNull(image.topic("t"), "topic must not be visible before it has a leader");
 
-    ControllerOutput written = applyToImage(controller.onStateWritten(T0, 0));
+    ControllerEventEffects written = applyToImage(controller.onStateWritten(T0, 0));
     assertEquals(Set.of(1, 2), written.leaderAndIsrUpdates().keySet());
     LeaderAndIsrUpdate update = firstUpdate(written, 1);
     assertTrue(update.isNew());
@@ -113,14 +113,14 @@ final class ControllerStateMachineTest {
   @Test
   void assignsMissingTopicIdBeforeNotifyingBrokers() {
     start(brokers(1), List.of());
-    TopicZkSnapshot old = topic("t", null, Map.of(0, List.of(1)));
-    ControllerOutput output = applyToImage(controller.onNewTopics(List.of(old)));
+    TopicStateFromZk old = topic("t", null, Map.of(0, List.of(1)));
+    ControllerEventEffects output = applyToImage(controller.onNewTopics(List.of(old)));
     assertEquals(
         List.of(
             new ControllerZnodeWrite.SetTopic(
                 "t", new TopicZnode(old.znode().partitions(), ID), 0)),
         output.writes());
-    ControllerOutput afterIdWritten = applyToImage(controller.onTopicWritten("t", 1));
+    ControllerEventEffects afterIdWritten = applyToImage(controller.onTopicWritten("t", 1));
     assertEquals(
         List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(1, 0, 1)))),
         afterIdWritten.writes());
@@ -140,8 +140,8 @@ final class ControllerStateMachineTest {
 
   @Test
   void newControllerSendsExistingPartitionStatesWithoutWritingToZooKeeper() {
-    TopicZkSnapshot existing = topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
-    ControllerOutput output = start(brokers(1, 2), List.of(existing));
+    TopicStateFromZk existing = topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
+    ControllerEventEffects output = start(brokers(1, 2), List.of(existing));
     assertTrue(output.writes().isEmpty());
     LeaderAndIsrUpdate update = firstUpdate(output, 2);
     assertFalse(update.isNew());
@@ -163,14 +163,14 @@ final class ControllerStateMachineTest {
 
   @Test
   void electsNewLeadersBeforeShrinkingOtherIsrs() {
-    TopicZkSnapshot topic =
+    TopicStateFromZk topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
-    Map<Integer, TopicZkSnapshot.VersionedState> states = new TreeMap<>();
+    Map<Integer, TopicStateFromZk.VersionedState> states = new TreeMap<>();
     for (int partition = 0; partition < 3; partition++) {
       PartitionStateZnode state = state(partition == 1 ? 2 : 1, 5, 1, 2);
-      states.put(partition, new TopicZkSnapshot.VersionedState(state, 12));
+      states.put(partition, new TopicStateFromZk.VersionedState(state, 12));
     }
-    start(brokers(1, 2), List.of(new TopicZkSnapshot("t", topic.znode(), 0, states)));
+    start(brokers(1, 2), List.of(new TopicStateFromZk("t", topic.znode(), 0, states)));
     assertEquals(
         List.of(1, 0, 2),
         applyToImage(controller.onBrokersChanged(brokers(1))).writes().stream()
@@ -237,7 +237,7 @@ final class ControllerStateMachineTest {
 
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2, 3);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
-    ControllerOutput output = applyToImage(controller.onBrokersChanged(afterRestart));
+    ControllerEventEffects output = applyToImage(controller.onBrokersChanged(afterRestart));
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(2, 7, 2, 3), 13)), output.writes());
     assertEquals(List.of(T0), output.skippedLeaderCandidates());
@@ -249,7 +249,7 @@ final class ControllerStateMachineTest {
     start(brokers(2), List.of(topicWithState("t", List.of(1, 2, 3), state(-1, 5, 1, 3), 12)));
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
-    ControllerOutput output = applyToImage(controller.onBrokersChanged(afterRestart));
+    ControllerEventEffects output = applyToImage(controller.onBrokersChanged(afterRestart));
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 6, 3), 12)), output.writes());
     assertEquals(List.of(T0), output.skippedLeaderCandidates());
@@ -267,7 +267,7 @@ final class ControllerStateMachineTest {
     start(brokers(2), List.of(topicWithState("t", List.of(1, 2), lastIsrMember, 12)));
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
-    ControllerOutput output = applyToImage(controller.onBrokersChanged(afterRestart));
+    ControllerEventEffects output = applyToImage(controller.onBrokersChanged(afterRestart));
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
     assertEquals(List.of(), output.skippedLeaderCandidates());
@@ -283,7 +283,7 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> brokers = brokers(1, 2);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
     PartitionStateZnode lastIsrMember = state(1, 5, 1).withEligible(List.of(2));
-    ControllerOutput output =
+    ControllerEventEffects output =
         start(brokers, List.of(topicWithState("t", List.of(1, 2), lastIsrMember, 12)));
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
@@ -297,7 +297,7 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> brokers = brokers(1, 2, 3);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
     start(brokers, List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
-    ControllerOutput output = conflict(state(1, 5, 1, 2), 13);
+    ControllerEventEffects output = conflict(state(1, 5, 1, 2), 13);
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 13)), output.writes());
     assertEquals(Map.of(), output.leaderAndIsrUpdates());
@@ -323,9 +323,9 @@ final class ControllerStateMachineTest {
         conflict(state(2, 5, 2, 1, 3), 13).writes());
   }
 
-  private ControllerOutput conflict(PartitionStateZnode found, int version) {
+  private ControllerEventEffects conflict(PartitionStateZnode found, int version) {
     return applyToImage(
-        controller.onStateConflict(T0, new TopicZkSnapshot.VersionedState(found, version)));
+        controller.onStateConflict(T0, new TopicStateFromZk.VersionedState(found, version)));
   }
 
   @Test
@@ -346,7 +346,7 @@ final class ControllerStateMachineTest {
     assertEquals(
         List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 6, 2)))),
         applyToImage(controller.onStateConflict(T0, null)).writes());
-    ControllerOutput written = applyToImage(controller.onStateWritten(T0, 0));
+    ControllerEventEffects written = applyToImage(controller.onStateWritten(T0, 0));
     assertEquals(0, firstUpdate(written, 2).partitionEpoch());
     assertFalse(firstUpdate(written, 2).isNew());
     assertEquals(2, leader(T0));
@@ -356,7 +356,7 @@ final class ControllerStateMachineTest {
   void doesNotRecreateStateOfTopicMarkedForDeletion() {
     start(brokers(1), List.of(topicWithState("t", List.of(1), state(-1, 5, 1), 12)));
     applyToImage(controller.onDeleteRequests(List.of("t")));
-    ControllerOutput conflict = applyToImage(controller.onStateConflict(T0, null));
+    ControllerEventEffects conflict = applyToImage(controller.onStateConflict(T0, null));
     assertTrue(conflict.writes().isEmpty());
     assertEquals(2, conflict.stopReplicas().size());
   }
@@ -366,7 +366,7 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
     Map<Integer, BrokerImage> restarted = brokers(1, 2);
     restarted.put(2, new BrokerImage(2, 999, List.of(), null));
-    ControllerOutput output = applyToImage(controller.onBrokersChanged(restarted));
+    ControllerEventEffects output = applyToImage(controller.onBrokersChanged(restarted));
     assertEquals(Set.of(2), output.leaderAndIsrUpdates().keySet());
     assertEquals(999, requireNonNull(image.broker(2)).epoch());
   }
@@ -378,7 +378,7 @@ final class ControllerStateMachineTest {
   @Test
   void firstLeaderAndIsrToNewBrokerIncludesPartitionsAwaitingElection() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
-    ControllerOutput output = applyToImage(controller.onBrokersChanged(brokers(1, 2)));
+    ControllerEventEffects output = applyToImage(controller.onBrokersChanged(brokers(1, 2)));
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
     assertEquals(-1, firstUpdate(output, 2).state().leader());
@@ -391,7 +391,7 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(2, 5, 1, 2), 12)));
     Map<Integer, BrokerImage> restarted = brokers(1, 2);
     restarted.put(2, new BrokerImage(2, 999, List.of(), null));
-    ControllerOutput output = applyToImage(controller.onBrokersChanged(restarted));
+    ControllerEventEffects output = applyToImage(controller.onBrokersChanged(restarted));
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
@@ -401,9 +401,9 @@ final class ControllerStateMachineTest {
   void adoptsStoredPartitionStateIfNewPartitionsZnodeAlreadyExists() {
     start(brokers(1, 2), List.of());
     applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
-    ControllerOutput output =
+    ControllerEventEffects output =
         applyToImage(
-            controller.onStateConflict(T0, new TopicZkSnapshot.VersionedState(state(2, 3, 2), 4)));
+            controller.onStateConflict(T0, new TopicStateFromZk.VersionedState(state(2, 3, 2), 4)));
     assertEquals(4, firstUpdate(output, 1).partitionEpoch());
     assertEquals(2, leader(T0));
     assertTrue(output.writes().isEmpty());
@@ -413,7 +413,7 @@ final class ControllerStateMachineTest {
   void addsPartitions() {
     start(brokers(1), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 12)));
     TopicZnode grown = topic("t", ID, Map.of(0, List.of(1), 1, List.of(1))).znode();
-    ControllerOutput output = applyToImage(controller.onTopicChanged("t", grown, 1));
+    ControllerEventEffects output = applyToImage(controller.onTopicChanged("t", grown, 1));
     assertEquals(
         List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(1, state(1, 0, 1)))),
         output.writes());
@@ -425,7 +425,7 @@ final class ControllerStateMachineTest {
   @Test
   void deletesTopicZnodesAfterAllReplicasAreDeleted() {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12)));
-    ControllerOutput output = applyToImage(controller.onDeleteRequests(Set.of("t")));
+    ControllerEventEffects output = applyToImage(controller.onDeleteRequests(Set.of("t")));
     assertNull(image.topic("t"));
     assertEquals(4, output.stopReplicas().size());
     assertEquals(
@@ -443,7 +443,7 @@ final class ControllerStateMachineTest {
   @Test
   void completesTopicDeletionWhenOfflineBrokerReturns() {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12)));
-    ControllerOutput started = applyToImage(controller.onDeleteRequests(Set.of("t")));
+    ControllerEventEffects started = applyToImage(controller.onDeleteRequests(Set.of("t")));
     assertNull(image.topic("t"));
     assertEquals(Map.of("t", Set.of(3)), started.blockedDeletions());
     assertEquals(
@@ -457,7 +457,8 @@ final class ControllerStateMachineTest {
         controller.partitionsLedBy(1),
         "the deleted topic must not block controlled shutdown");
 
-    ControllerOutput afterRestart = applyToImage(controller.onBrokersChanged(brokers(1, 2, 3)));
+    ControllerEventEffects afterRestart =
+        applyToImage(controller.onBrokersChanged(brokers(1, 2, 3)));
     assertEquals(
         List.of(new StopReplica(3, T0, ControllerStateMachine.EPOCH_DURING_DELETE, true)),
         afterRestart.stopReplicas());
@@ -478,8 +479,8 @@ final class ControllerStateMachineTest {
    */
   @Test
   void newControllerDoesNotPublishPartlyDeletedTopic() {
-    TopicZkSnapshot partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
-    ControllerOutput output =
+    TopicStateFromZk partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
+    ControllerEventEffects output =
         applyToImage(controller.start(brokers(1, 2), List.of(partlyDeleted), Set.of("t")));
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
     assertTrue(output.writes().isEmpty());
@@ -506,7 +507,7 @@ final class ControllerStateMachineTest {
 
   @Test
   void resumesTopicDeletionAfterFailover() {
-    ControllerOutput output =
+    ControllerEventEffects output =
         applyToImage(
             controller.start(
                 brokers(1), List.of(topic("t", null, Map.of(0, List.of(1)))), Set.of("t")));
@@ -536,7 +537,7 @@ final class ControllerStateMachineTest {
     ControllerStateMachine deletionDisabled =
         new ControllerStateMachine(
             new ControllerConfig(1, EPOCH, true, false, t -> false, (t, replicas) -> 1, () -> ID));
-    ControllerOutput output =
+    ControllerEventEffects output =
         deletionDisabled.start(
             brokers(1), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 1)), Set.of("t"));
     assertEquals(List.of(new ControllerZnodeWrite.RemoveDeleteRequest("t")), output.writes());
@@ -546,24 +547,25 @@ final class ControllerStateMachineTest {
   @Test
   void stopsReplicasButKeepsLogsOfExternallyRemovedTopic() {
     start(brokers(1), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 12)));
-    ControllerOutput output = applyToImage(controller.onTopicZnodesRemoved(Set.of("t")));
+    ControllerEventEffects output = applyToImage(controller.onTopicZnodesRemoved(Set.of("t")));
     assertEquals(
         List.of(new StopReplica(1, T0, ControllerStateMachine.EPOCH_DURING_DELETE, false)),
         output.stopReplicas());
     assertNull(image.topic("t"));
   }
 
-  private ControllerOutput start(Map<Integer, BrokerImage> brokers, List<TopicZkSnapshot> topics) {
+  private ControllerEventEffects start(
+      Map<Integer, BrokerImage> brokers, List<TopicStateFromZk> topics) {
     return applyToImage(controller.start(brokers, topics, Set.of()));
   }
 
-  private ControllerOutput applyToImage(ControllerOutput output) {
+  private ControllerEventEffects applyToImage(ControllerEventEffects output) {
     image = image.apply(output.delta());
     return output;
   }
 
   /** Returns the first LeaderAndIsr update for a broker. */
-  private static LeaderAndIsrUpdate firstUpdate(ControllerOutput output, int broker) {
+  private static LeaderAndIsrUpdate firstUpdate(ControllerEventEffects output, int broker) {
     return requireNonNull(output.leaderAndIsrUpdates().get(broker)).get(0);
   }
 
@@ -584,17 +586,17 @@ final class ControllerStateMachineTest {
     return new PartitionStateZnode(EPOCH, leader, leaderEpoch, List.of(isr), false);
   }
 
-  private static TopicZkSnapshot topic(
+  private static TopicStateFromZk topic(
       String name, @Nullable Uuid id, Map<Integer, List<Integer>> replicas) {
     Map<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
     replicas.forEach((n, ids) -> partitions.put(n, TopicZnode.Assignment.of(ids)));
-    return new TopicZkSnapshot(name, new TopicZnode(new TreeMap<>(partitions), id), 0, Map.of());
+    return new TopicStateFromZk(name, new TopicZnode(new TreeMap<>(partitions), id), 0, Map.of());
   }
 
-  private static TopicZkSnapshot topicWithState(
+  private static TopicStateFromZk topicWithState(
       String name, List<Integer> replicas, PartitionStateZnode state, int version) {
-    TopicZkSnapshot topic = topic(name, ID, Map.of(0, replicas));
-    return new TopicZkSnapshot(
-        name, topic.znode(), 0, Map.of(0, new TopicZkSnapshot.VersionedState(state, version)));
+    TopicStateFromZk topic = topic(name, ID, Map.of(0, replicas));
+    return new TopicStateFromZk(
+        name, topic.znode(), 0, Map.of(0, new TopicStateFromZk.VersionedState(state, version)));
   }
 }

@@ -55,7 +55,7 @@ final class ControllerToBrokerQueuesTest {
     TopicImage removedTopic =
         new TopicImage(
             "u", Uuid.ZERO, List.of(new PartitionImage(0, 1, 3, List.of(1), List.of(1), 3)));
-    ControllerOutput first = controller.start(brokers(1, 2, 3), List.of(), Set.of());
+    ControllerEventEffects first = controller.start(brokers(1, 2, 3), List.of(), Set.of());
     first.removeTopic(removedTopic);
     queues.add(first);
     for (ControllerToBrokerQueue queue : queues.all().values()) {
@@ -88,14 +88,14 @@ final class ControllerToBrokerQueuesTest {
   }
 
   /** Returns a topic with replicas on all three brokers, led by broker 1. */
-  private static TopicZkSnapshot topic() {
+  private static TopicStateFromZk topic() {
     TreeMap<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
-    Map<Integer, TopicZkSnapshot.VersionedState> states = new HashMap<>();
+    Map<Integer, TopicStateFromZk.VersionedState> states = new HashMap<>();
     PartitionStateZnode state = new PartitionStateZnode(6, 1, 5, List.of(1), false);
     for (int i = 0; i < PARTITIONS; i++) {
       partitions.put(i, TopicZnode.Assignment.of(List.of(1, 2, 3)));
-      states.put(i, new TopicZkSnapshot.VersionedState(state, 12));
+      states.put(i, new TopicStateFromZk.VersionedState(state, 12));
     }
-    return new TopicZkSnapshot("t", new TopicZnode(partitions, new Uuid(1, 2)), 0, states);
+    return new TopicStateFromZk("t", new TopicZnode(partitions, new Uuid(1, 2)), 0, states);
   }
 }

@@ -174,7 +174,7 @@ final class KafkaClusterSimulationTest {
     private void cutPower(SimulatedBroker victim) {
       if (brokers.values().stream().noneMatch(SimulatedBroker::hasPossibleDataLoss)
           && zooKeeper.states.values().stream()
-              .map(TopicZkSnapshot.VersionedState::state)
+              .map(TopicStateFromZk.VersionedState::state)
               .allMatch(state -> hasOtherSafeReplica(state, victim.id))) {
         victim.losePower();
         scheduler.schedule(1, 600, victim::start);
@@ -287,19 +287,19 @@ final class KafkaClusterSimulationTest {
     }
 
     private @Nullable SimulatedPartitionReplica leaderOf(TopicPartition partition) {
-      TopicZkSnapshot.VersionedState stored = zooKeeper.states.get(partition);
+      TopicStateFromZk.VersionedState stored = zooKeeper.states.get(partition);
       SimulatedBroker leader = stored == null ? null : brokers.get(stored.state().leader());
       return leader == null ? null : leader.replicas().get(partition);
     }
 
-    private void assertConverged(String name, TopicZkSnapshot topic) {
+    private void assertConverged(String name, TopicStateFromZk topic) {
       topic
           .znode()
           .partitions()
           .forEach(
               (number, assignment) -> {
                 TopicPartition partition = new TopicPartition(name, number);
-                TopicZkSnapshot.VersionedState stored = zooKeeper.states.get(partition);
+                TopicStateFromZk.VersionedState stored = zooKeeper.states.get(partition);
                 PartitionStateZnode state =
                     requireNonNull(stored, partition + " never had a leader").state();
                 check(

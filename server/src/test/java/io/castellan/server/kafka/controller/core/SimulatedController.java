@@ -3,7 +3,7 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerOutput.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ final class SimulatedController {
   }
 
   private record ClusterSnapshot(
-      Map<Integer, BrokerImage> brokers, List<TopicZkSnapshot> topics, Set<String> deletions) {}
+      Map<Integer, BrokerImage> brokers, List<TopicStateFromZk> topics, Set<String> deletions) {}
 
   void start() {
     session.call(
@@ -116,7 +116,7 @@ final class SimulatedController {
     session.call(
         () -> zooKeeper.read(zooKeeper.topicNames()),
         topics -> {
-          List<TopicZkSnapshot> newTopics = new ArrayList<>(topics);
+          List<TopicStateFromZk> newTopics = new ArrayList<>(topics);
           newTopics.removeIf(topic -> stateMachine.knowsTopic(topic.name()));
           execute(stateMachine.onNewTopics(newTopics));
           onEvent("deletions");
@@ -153,7 +153,7 @@ final class SimulatedController {
     }
   }
 
-  void execute(ControllerOutput output) {
+  void execute(ControllerEventEffects output) {
     if (stopped) {
       return;
     }

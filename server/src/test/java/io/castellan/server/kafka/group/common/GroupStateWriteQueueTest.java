@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 class GroupStateWriteQueueTest {
   private final GroupStateWriteQueue writeQueue =
       new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {});
-  private final GroupRecordTable<String, String> table =
-      new GroupRecordTable<>(
+  private final LogBackedGroupStateMap<String, String> table =
+      new LogBackedGroupStateMap<>(
           writeQueue,
           (key, value) -> new CoordinatorRecord(bytes(key), value == null ? null : bytes(value)));
   private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();

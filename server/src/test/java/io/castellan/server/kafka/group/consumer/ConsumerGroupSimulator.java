@@ -11,7 +11,7 @@ import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentR
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
@@ -150,7 +150,7 @@ final class ConsumerGroupSimulator {
       fresh.replay(
           ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), nowMs);
     }
-    fresh.onLoaded(0, PendingTransactionalKeys.NONE, nowMs, out);
+    fresh.onLoaded(0, OpenTransactionRecordKeys.NONE, nowMs, out);
     return fresh;
   }
 

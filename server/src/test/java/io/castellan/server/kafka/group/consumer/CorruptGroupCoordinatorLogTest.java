@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
@@ -87,7 +87,7 @@ class CorruptGroupCoordinatorLogTest {
   private void exercise(GroupCoordinatorShard shard, long startMs) {
     ArrayDeque<CoordinatorEffects> pendingEffects = new ArrayDeque<>();
     CoordinatorEffects first = new CoordinatorEffects();
-    shard.onLoaded(0, PendingTransactionalKeys.NONE, startMs, first);
+    shard.onLoaded(0, OpenTransactionRecordKeys.NONE, startMs, first);
     pendingEffects.add(first);
     long nowMs = startMs;
     for (int round = 0; round < 30; round++) {

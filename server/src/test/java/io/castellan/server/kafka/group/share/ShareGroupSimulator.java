@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
@@ -154,7 +154,7 @@ final class ShareGroupSimulator {
         }
       }
     }
-    fresh.onLoaded(0, PendingTransactionalKeys.NONE, nowMs, out);
+    fresh.onLoaded(0, OpenTransactionRecordKeys.NONE, nowMs, out);
     return fresh;
   }
 

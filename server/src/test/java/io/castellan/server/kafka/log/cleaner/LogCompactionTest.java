@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.log.CompactedSegmentGroup;
+import io.castellan.server.kafka.log.CompactedSegmentReplacement;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogReadResult;
@@ -175,7 +175,7 @@ class LogCompactionTest {
       try (LogCompaction compaction =
           LogCompaction.begin(test.log, test.config, range, resources, nowMs)) {
         assertEquals(3, openFiles.count());
-        CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
         assertTrue(test.log.replaceSegments(cleaned, nowMs));
         test.log.advanceLogStartOffset(5, nowMs);
         test.deletions.deleteDue(Long.MAX_VALUE);
@@ -424,7 +424,7 @@ class LogCompactionTest {
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompaction compaction =
           LogCompaction.begin(test.log, test.config, range, resources, nowMs)) {
-        CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.truncateTo(1, nowMs);
         put(test, "c", "1");
         test.log.roll(nowMs);
@@ -454,7 +454,7 @@ class LogCompactionTest {
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompaction compaction =
           LogCompaction.begin(test.log, test.config, range, resources, nowMs)) {
-        CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.advanceLogStartOffset(2, nowMs);
         assertFalse(test.log.replaceSegments(cleaned, nowMs));
         cleaned.discard();
@@ -489,7 +489,7 @@ class LogCompactionTest {
                 range,
                 resources,
                 nowMs)) {
-          CompactedSegmentGroup cleaned = compaction.cleanNext(test.log.lastRecords());
+          CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
           assertEquals(8, renames(cleaned).size());
           renames(cleaned).subList(0, completedRenames).forEach(Runnable::run);
           cleaned.segment().release();
@@ -509,7 +509,7 @@ class LogCompactionTest {
   }
 
   /** Returns the file operations of a segment swap, in order. */
-  private static List<Runnable> renames(CompactedSegmentGroup cleaned) {
+  private static List<Runnable> renames(CompactedSegmentReplacement cleaned) {
     List<Runnable> renames = new ArrayList<>();
     renames.add(() -> cleaned.segment().renameTo(SegmentFiles.SWAP));
     for (LogSegment source : cleaned.sources()) {

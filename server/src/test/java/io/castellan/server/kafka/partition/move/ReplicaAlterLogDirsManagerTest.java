@@ -16,8 +16,8 @@ import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.kafka.partition.Partition;
 import io.castellan.server.kafka.partition.ReplicaManagerFixture;
-import io.castellan.server.simulation.files.DiskCrashStateReplayer;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -322,7 +322,7 @@ class ReplicaAlterLogDirsManagerTest {
       }
       broker.awaitMoved(PARTITION, target);
     }
-    DiskCrashStateReplayer replay = new DiskCrashStateReplayer(disk.journal());
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     int acknowledgedCount = 0;
     for (int crashPoint = firstCrashPoint; crashPoint <= replay.end(); crashPoint++) {
       while (acknowledgedCount < acknowledged.size()

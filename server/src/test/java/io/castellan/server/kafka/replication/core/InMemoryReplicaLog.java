@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** An in-memory log of numeric records with leader epochs. */
-public final class InMemoryReplicaLog implements FollowerLogEpochView {
+public final class InMemoryReplicaLog implements FollowerTruncationLogView {
   /** A record and the leader epoch in which it was appended. */
   public record Entry(int epoch, long value) {}
 

@@ -73,9 +73,8 @@ class PartitionReplicationSimulationTest {
     private final Random random;
     private final boolean truncatesOnFetch;
     private final Coverage coverage;
-    private final List<ReplicationSimulationReplica> brokers = new ArrayList<>();
-    private final ReplicationSimulationController controller =
-        new ReplicationSimulationController(List.of(0, 1, 2));
+    private final List<SimulatedIsrReplica> brokers = new ArrayList<>();
+    private final SimulatedIsrController controller = new SimulatedIsrController(List.of(0, 1, 2));
     private final TreeMap<Long, Runnable> events = new TreeMap<>();
     private final List<Long> acknowledged = new ArrayList<>();
     private boolean lossy = true;
@@ -88,7 +87,7 @@ class PartitionReplicationSimulationTest {
       this.truncatesOnFetch = truncatesOnFetch;
       this.coverage = coverage;
       for (int id = 0; id < 3; id++) {
-        brokers.add(new ReplicationSimulationReplica(id, MAX_LAG_MS));
+        brokers.add(new SimulatedIsrReplica(id, MAX_LAG_MS));
       }
       sendLeaderAndIsr();
     }
@@ -102,7 +101,7 @@ class PartitionReplicationSimulationTest {
 
     void healAndVerifyConvergence() {
       lossy = false;
-      for (ReplicationSimulationReplica broker : brokers) {
+      for (SimulatedIsrReplica broker : brokers) {
         if (!broker.alive) {
           broker.alive = true;
           controller.onBrokerUp(live());
@@ -115,8 +114,8 @@ class PartitionReplicationSimulationTest {
         sendLeaderAndIsr();
         tick();
       }
-      ReplicationSimulationReplica leader = brokers.get(controller.state().leader());
-      for (ReplicationSimulationReplica broker : brokers) {
+      SimulatedIsrReplica leader = brokers.get(controller.state().leader());
+      for (SimulatedIsrReplica broker : brokers) {
         assertTrue(
             broker.log.entries().equals(leader.log.entries()) && broker.log.highWatermark() > 0,
             () ->
@@ -133,7 +132,7 @@ class PartitionReplicationSimulationTest {
     }
 
     private void tick() {
-      for (ReplicationSimulationReplica broker : brokers) {
+      for (SimulatedIsrReplica broker : brokers) {
         runBroker(broker);
       }
       nowMs += 1 + random.nextInt(10);
@@ -146,7 +145,7 @@ class PartitionReplicationSimulationTest {
 
     private void injectFault() {
       int roll = random.nextInt(1_000);
-      ReplicationSimulationReplica broker = brokers.get(random.nextInt(3));
+      SimulatedIsrReplica broker = brokers.get(random.nextInt(3));
       if (roll < 6 && broker.alive) {
         broker.crash();
         schedule(5 + random.nextInt(60), () -> expireSession(broker));
@@ -165,7 +164,7 @@ class PartitionReplicationSimulationTest {
       }
     }
 
-    private void expireSession(ReplicationSimulationReplica broker) {
+    private void expireSession(SimulatedIsrReplica broker) {
       List<Integer> live = live();
       live.remove((Integer) broker.id);
       coverage.elections++;
@@ -174,8 +173,8 @@ class PartitionReplicationSimulationTest {
     }
 
     private void sendLeaderAndIsr() {
-      ReplicationSimulationController.State state = controller.state();
-      for (ReplicationSimulationReplica broker : brokers) {
+      SimulatedIsrController.State state = controller.state();
+      for (SimulatedIsrReplica broker : brokers) {
         // A broker that has restarted since the request was sent ignores it, because a LeaderAndIsr
         // request carries the target's broker epoch (KIP-380).
         int incarnation = broker.incarnation;
@@ -189,7 +188,7 @@ class PartitionReplicationSimulationTest {
       }
     }
 
-    private void runBroker(ReplicationSimulationReplica broker) {
+    private void runBroker(SimulatedIsrReplica broker) {
       if (broker.isLeader()) {
         if (lossy && random.nextInt(3) == 0) {
           broker.log.append(new InMemoryReplicaLog.Entry(broker.leaderEpoch, nextValue++));
@@ -205,8 +204,7 @@ class PartitionReplicationSimulationTest {
       }
     }
 
-    private void follow(
-        ReplicationSimulationReplica follower, FollowerFetchStateMachine stateMachine) {
+    private void follow(SimulatedIsrReplica follower, FollowerFetchStateMachine stateMachine) {
       FollowerFetchStateMachine.Step step = stateMachine.next();
       if (step instanceof FollowerFetchStateMachine.Truncate truncation) {
         coverage.truncated++;
@@ -217,8 +215,7 @@ class PartitionReplicationSimulationTest {
         stateMachine.onTruncated();
         return;
       }
-      ReplicationSimulationReplica leader =
-          brokers.get(follower.leader < 0 ? follower.id : follower.leader);
+      SimulatedIsrReplica leader = brokers.get(follower.leader < 0 ? follower.id : follower.leader);
       int epoch = follower.leaderEpoch;
       int incarnation = follower.incarnation;
       follower.fetching = true;
@@ -243,8 +240,8 @@ class PartitionReplicationSimulationTest {
     }
 
     private void serve(
-        ReplicationSimulationReplica leader,
-        ReplicationSimulationReplica follower,
+        SimulatedIsrReplica leader,
+        SimulatedIsrReplica follower,
         int incarnation,
         FollowerFetchStateMachine stateMachine,
         FollowerFetchStateMachine.Fetch fetch) {
@@ -290,7 +287,7 @@ class PartitionReplicationSimulationTest {
     }
 
     private void reply(
-        ReplicationSimulationReplica follower,
+        SimulatedIsrReplica follower,
         int incarnation,
         FollowerFetchStateMachine stateMachine,
         Runnable response) {
@@ -306,7 +303,7 @@ class PartitionReplicationSimulationTest {
           });
     }
 
-    private void submitIsrChange(ReplicationSimulationReplica leader, @Nullable IsrChange change) {
+    private void submitIsrChange(SimulatedIsrReplica leader, @Nullable IsrChange change) {
       if (change == null) {
         return;
       }
@@ -319,7 +316,7 @@ class PartitionReplicationSimulationTest {
       transmit(
           () -> {
             boolean written = controller.alterIsr(change, live());
-            ReplicationSimulationController.State state = controller.state();
+            SimulatedIsrController.State state = controller.state();
             boolean fenced = state.leaderEpoch() != change.leaderEpoch();
             send(
                 leader,
@@ -336,7 +333,7 @@ class PartitionReplicationSimulationTest {
           });
     }
 
-    private void advanceHighWatermark(ReplicationSimulationReplica leader) {
+    private void advanceHighWatermark(SimulatedIsrReplica leader) {
       long before = leader.log.highWatermark();
       long next = leader.tracker.highWatermark(before, leader.log.logEndOffset(), 1, nowMs);
       leader.log.highWatermark(next);
@@ -348,7 +345,7 @@ class PartitionReplicationSimulationTest {
       }
     }
 
-    private void send(ReplicationSimulationReplica to, Runnable message) {
+    private void send(SimulatedIsrReplica to, Runnable message) {
       transmit(
           () -> {
             if (to.alive) {
@@ -384,7 +381,7 @@ class PartitionReplicationSimulationTest {
      */
     private void assertIsrHasAcknowledgedRecords() {
       for (int member : controller.state().isr()) {
-        ReplicationSimulationReplica replica = brokers.get(member);
+        SimulatedIsrReplica replica = brokers.get(member);
         List<InMemoryReplicaLog.Entry> entries = replica.log.entries();
         for (int i = replica.log.firstUnverifiedOffset(); i < acknowledged.size(); i++) {
           boolean present = i < entries.size() && entries.get(i).value() == acknowledged.get(i);

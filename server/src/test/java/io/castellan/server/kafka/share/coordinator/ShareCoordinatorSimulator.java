@@ -3,7 +3,7 @@ package io.castellan.server.kafka.share.coordinator;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.partition.SharePartitionSimulationBug;
@@ -187,7 +187,7 @@ public final class ShareCoordinatorSimulator {
     shard = replayed();
     logChanged = true;
     CoordinatorEffects out = new CoordinatorEffects();
-    shard.onLoaded(1, PendingTransactionalKeys.NONE, nowMs, out);
+    shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
   }
 

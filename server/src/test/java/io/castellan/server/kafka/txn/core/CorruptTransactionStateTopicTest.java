@@ -7,7 +7,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -79,7 +79,7 @@ class CorruptTransactionStateTopicTest {
     ArrayDeque<CoordinatorEffects> pendingEffects = new ArrayDeque<>();
     long nowMs = 1_000_000;
     CoordinatorEffects first = new CoordinatorEffects();
-    shard.onLoaded(1, PendingTransactionalKeys.NONE, nowMs, first);
+    shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, first);
     pendingEffects.add(first);
     for (int round = 0; round < 20; round++) {
       for (TransactionMetadata transaction : shard.transactions()) {

@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.network.LoggerCapture;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -363,7 +363,7 @@ class TransactionCoordinatorShardTest {
         ByteBuffer.wrap(Objects.requireNonNull(record.value())),
         nowMs);
     CoordinatorEffects out = new CoordinatorEffects();
-    shard.onLoaded(1, PendingTransactionalKeys.NONE, nowMs, out);
+    shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
   }
 }

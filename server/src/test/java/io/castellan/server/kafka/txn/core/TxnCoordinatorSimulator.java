@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.PendingTransactionalKeys;
+import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.SimulatedOffsetCoordinator;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -270,7 +270,7 @@ final class TxnCoordinatorSimulator {
     divergentIds.clear();
     TransactionCoordinatorShard fresh = replayed();
     CoordinatorEffects out = new CoordinatorEffects();
-    fresh.onLoaded(++coordinatorEpoch, PendingTransactionalKeys.NONE, nowMs, out);
+    fresh.onLoaded(++coordinatorEpoch, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
     return fresh;
   }

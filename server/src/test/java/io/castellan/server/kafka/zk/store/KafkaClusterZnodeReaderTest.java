@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkEndpoints;
+import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +45,7 @@ final class KafkaClusterZnodeReaderTest extends BrokerMembershipTestBase {
   private void readDuringSessionExpiry(Consumer<KafkaClusterZnodeReader> reading) throws Exception {
     ZkClient client =
         ZkClient.start(
-            ZkEndpoints.tcp(transport, List.of(zookeeper.address())),
+            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
             new ZkClientSettings("", 5000),
             tasks::add,
             new NoOpSessionListener());

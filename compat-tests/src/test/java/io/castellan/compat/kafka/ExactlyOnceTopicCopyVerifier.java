@@ -1,0 +1,196 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.ServerProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Runs a client that copies one topic to another in transactions that include its offsets, and
+ * verifies the result. Whatever happens to the brokers and the client, read_committed consumers
+ * must see every record exactly once and in order.
+ */
+final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
+  /** The client's transactional id and group id. */
+  static final String ID = "copier";
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final int PARTITIONS = 3;
+
+  /**
+   * Number of records that the replacement client must copy to show progress, which is enough for
+   * several transactions.
+   */
+  private static final int RECORDS_AFTER_TAKEOVER = 200;
+
+  private final TransactionalTopicCopierLauncher launcher;
+  private final String bootstrap;
+  private final int records;
+  private final Path directory;
+  private final List<String> consumerConfig;
+  private final KafkaTestSetupClient testClient = new KafkaTestSetupClient();
+  private final List<Client> clients = new ArrayList<>();
+
+  /**
+   * One client process and the journal file in which it records its progress. Normally only one
+   * client runs at a time.
+   */
+  private record Client(ServerProcess process, Path journal) {
+    /** Returns the number of journal lines that start with the given text. */
+    long count(String prefix) {
+      return lines().stream().filter(line -> line.startsWith(prefix)).count();
+    }
+
+    int copiedCount() {
+      return lines().stream()
+          .filter(line -> line.matches("copied \\d+"))
+          .mapToInt(line -> Integer.parseInt(line.substring("copied ".length())))
+          .max()
+          .orElse(0);
+    }
+
+    private List<String> lines() {
+      try {
+        return Files.exists(journal) ? Files.readAllLines(journal) : List.of();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  /**
+   * Creates the topics, fills the source topic and starts the first client.
+   *
+   * @param replicas the replication factor of both topics
+   * @param records the number of records to copy
+   * @param directory the directory to create for the clients' files
+   * @param consumerConfig the config of the clients' consumers
+   */
+  ExactlyOnceTopicCopyVerifier(
+      TransactionalTopicCopierLauncher launcher,
+      String bootstrap,
+      int replicas,
+      int records,
+      Path directory,
+      List<String> consumerConfig) {
+    this.launcher = launcher;
+    this.bootstrap = bootstrap;
+    this.records = records;
+    this.directory = directory;
+    this.consumerConfig = consumerConfig;
+    for (String topic : List.of("from", "to")) {
+      testClient.createTopic(bootstrap, topic, PARTITIONS, "--replication-factor " + replicas);
+    }
+    testClient.write(bootstrap, "from", records);
+    startClient();
+  }
+
+  /** Starts the first client or a replacement. */
+  void startClient() {
+    try {
+      Path clientDirectory = Files.createDirectories(directory.resolve("client-" + clients.size()));
+      Path journal = clientDirectory.resolve("journal");
+      List<String> arguments =
+          new ArrayList<>(
+              List.of(bootstrap, "from", "to", ID, String.valueOf(records), journal.toString()));
+      arguments.addAll(consumerConfig);
+      clients.add(new Client(launcher.start(arguments, clientDirectory), journal));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Client last() {
+    return clients.get(clients.size() - 1);
+  }
+
+  /**
+   * Waits until the fraction {@code part / parts} of the records is copied. The client must still
+   * be running.
+   */
+  void awaitProgress(int part, int parts) {
+    int target = records * part / parts;
+    awaitClient(
+        target + " records copied",
+        () -> clients.stream().mapToInt(Client::copiedCount).max().orElse(0) >= target);
+  }
+
+  /**
+   * Waits until the client next writes the given transaction step, such as {@code sending} or
+   * {@code ending}, to its journal file.
+   */
+  void awaitStep(String step) {
+    Client client = last();
+    long before = client.count(step);
+    awaitClient("the client to reach step " + step, () -> client.count(step) > before);
+  }
+
+  private void awaitClient(String description, Await.Condition condition) {
+    ServerProcess process = last().process();
+    Await.until(description, TIMEOUT, () -> !process.isAlive() || condition.holds());
+    assertTrue(process.isAlive(), () -> "the client exited early: " + process.output());
+  }
+
+  /** Kills the client with SIGKILL, so that none of its cleanup code runs. */
+  void killClient() {
+    last().process().kill();
+  }
+
+  /**
+   * Pauses the client, starts a replacement, and resumes the first one, whose transaction must then
+   * fail. The first client either learns that it is fenced or hangs in its library; the replacement
+   * must make progress either way.
+   */
+  void fencePausedClient() {
+    Client paused = last();
+    paused.process().pause();
+    long before = paused.count("again");
+    startClient();
+    awaitStep("copied");
+    Client next = last();
+    int copied = next.copiedCount();
+    paused.process().resume();
+    awaitClient(
+        "the first client to be fenced, or the second to make progress",
+        () ->
+            paused.count("again") > before
+                || next.copiedCount() >= copied + RECORDS_AFTER_TAKEOVER);
+    paused.process().kill();
+  }
+
+  /** Waits for the client to finish and verifies the copy. */
+  void awaitCompletionAndVerify() {
+    ServerProcess last = last().process();
+    Await.until("all records copied", TIMEOUT, () -> !last.isAlive());
+    assertEquals(0, last.awaitExit(), last::output);
+    assertEquals(expected(), testClient.values(bootstrap, "to"));
+  }
+
+  private Map<Integer, List<String>> expected() {
+    return IntStream.range(0, records)
+        .boxed()
+        .collect(
+            Collectors.groupingBy(
+                i -> i % PARTITIONS,
+                TreeMap::new,
+                Collectors.mapping(i -> "value " + i, Collectors.toList())));
+  }
+
+  @Override
+  public void close() {
+    clients.forEach(client -> client.process().kill());
+    testClient.close();
+  }
+}

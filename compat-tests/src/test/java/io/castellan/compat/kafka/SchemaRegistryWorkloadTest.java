@@ -1,0 +1,152 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.client.SchemaRegistryLikeClient;
+import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.JavaCommandBuilder;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ServerProcess;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests applications that use Kafka as a schema registry does: a compacted partition is the only
+ * store, and a group with a custom protocol elects the writer. The writer and the broker are killed
+ * and a live writer is replaced, and no written entry may be lost. Runs only with {@code
+ * castellan.matrix=full}.
+ */
+@ExtendWith(ProcessLeakCheck.class)
+@EnabledIf("isFullMatrix")
+class SchemaRegistryWorkloadTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int ENTRIES = 40;
+
+  /** Broker config for small segments that are compacted immediately. */
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "log.segment.bytes=2000",
+          "log.cleaner.min.cleanable.ratio=0",
+          "log.cleaner.backoff.ms=100");
+
+  private final int zooKeeperPort = PortAllocator.free();
+  private final int kafkaPort = PortAllocator.free();
+  private final String bootstrap = "127.0.0.1:" + kafkaPort;
+  private final List<ServerProcess> writers = new ArrayList<>();
+
+  @TempDir Path directory;
+
+  static boolean isFullMatrix() {
+    return CompatibilityMatrix.isFull();
+  }
+
+  @Test
+  void noEntryIsLostAcrossWriterAndBrokerFailures() throws Exception {
+    ServerProcess server = startServer();
+    try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+      testClient.createTopic(bootstrap, "register", 1, "--config cleanup.policy=compact");
+      ServerProcess first = startWriter("a", 0);
+      startWriter("b", 1);
+      awaitEntries(0);
+      first.kill();
+      awaitEntries(1);
+      server.kill();
+      server = startServer();
+      awaitEntries(1);
+      // the restarted client "a" becomes the writer again, because the group elects the member with
+      // the lowest name
+      startWriter("a", 2);
+      awaitEntries(2);
+      String groups =
+          testClient.run(ApacheCliTool.GROUPS, bootstrap, "--list").replaceAll("\\s+", " ");
+      assertTrue(groups.contains(" keepers Classic sr "), groups);
+      writers.forEach(ServerProcess::kill);
+      Map<String, Integer> written = new HashMap<>();
+      for (int writer = 0; writer < writers.size(); writer++) {
+        entries(writer).forEach(entry -> mergeEntry(written, entry.substring("entered ".length())));
+      }
+      int highestNumber = written.values().stream().max(Integer::compare).orElse(0);
+      Await.until(
+          "most entries to be compacted",
+          TIMEOUT,
+          () -> stored(testClient).size() < highestNumber / 2);
+      Map<String, Integer> stored = new HashMap<>();
+      stored(testClient).forEach(entry -> mergeEntry(stored, entry));
+      written.forEach(
+          (subject, number) ->
+              assertTrue(
+                  stored.getOrDefault(subject, -1) >= number,
+                  () -> subject + " " + number + " is lost: " + stored));
+    } finally {
+      writers.forEach(ServerProcess::kill);
+      server.close();
+    }
+  }
+
+  /**
+   * Merges an entry of the form {@code subject number} into the map, keeping each subject's largest
+   * number, which is its latest.
+   */
+  private static void mergeEntry(Map<String, Integer> latestBySubject, String entry) {
+    String[] fields = entry.split(" ", 2);
+    latestBySubject.merge(fields[0], Integer.parseInt(fields[1]), Math::max);
+  }
+
+  private List<String> stored(KafkaTestSetupClient testClient) {
+    return testClient.values(bootstrap, "register").getOrDefault(0, List.of());
+  }
+
+  private ServerProcess startServer() {
+    return CastellanProcessLauncher.combined(
+        directory, zooKeeperPort, kafkaPort, BROKER_CONFIG, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+  }
+
+  private ServerProcess startWriter(String name, int number) throws IOException {
+    ServerProcess writer =
+        ApacheServerLauncher.startProgram(
+            ApacheRelease.KAFKA_4_4_0,
+            SchemaRegistryLikeClient.class,
+            List.of(bootstrap, "register", "keepers", name, journal(number).toString()),
+            Files.createDirectory(journal(number).resolveSibling("")));
+    writers.add(writer);
+    return writer;
+  }
+
+  private Path journal(int writer) {
+    return directory.resolve("keeper-" + writer).resolve("journal");
+  }
+
+  private List<String> entries(int writer) {
+    try {
+      return Files.exists(journal(writer)) ? Files.readAllLines(journal(writer)) : List.of();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void awaitEntries(int writer) {
+    int before = entries(writer).size();
+    Await.until(
+        "writer " + writer + " to write more entries",
+        TIMEOUT,
+        () -> !writers.get(writer).isAlive() || entries(writer).size() >= before + ENTRIES);
+    assertTrue(writers.get(writer).isAlive(), writers.get(writer)::output);
+  }
+}

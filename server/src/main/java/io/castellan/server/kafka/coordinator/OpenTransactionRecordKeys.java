@@ -1,0 +1,13 @@
+package io.castellan.server.kafka.coordinator;
+
+import io.castellan.kafka.protocol.Bytes;
+import java.util.Set;
+
+/** A view of the keys written by a partition's open transactions. Used on the shard's lane. */
+public interface OpenTransactionRecordKeys {
+  /** A view with no open transactions. */
+  OpenTransactionRecordKeys NONE = Set::of;
+
+  /** Returns a live view of the keys whose value changes if an open transaction commits. */
+  Set<Bytes> keys();
+}

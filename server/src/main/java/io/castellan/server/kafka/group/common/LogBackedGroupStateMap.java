@@ -1,0 +1,111 @@
+package io.castellan.server.kafka.group.common;
+
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A table of group state in which each row is a log record. Puts and removes are written to the log
+ * and reverted if the write fails; replayed rows are only stored. Owned by its group.
+ *
+ * @param <K> the row key within the group
+ * @param <V> an immutable value
+ */
+public final class LogBackedGroupStateMap<K, V> {
+
+  /** Converts a row to its log record. */
+  public interface RowSerializer<K, V> {
+    /** Returns the record for a row, or its tombstone if the value is null. */
+    CoordinatorRecord record(K key, @Nullable V value);
+  }
+
+  /** Observes a table in order to maintain derived indexes. */
+  public interface ChangeListener<K, V> {
+    /** Called on every row change, including replay and rollback. */
+    void onChange(K key, @Nullable V before, @Nullable V after);
+  }
+
+  private final GroupStateWriteQueue writeQueue;
+  private final RowSerializer<K, V> serializer;
+  private final ChangeListener<K, V> listener;
+  private final Map<K, V> rows = new HashMap<>();
+
+  /** Creates an empty table without a listener. */
+  public LogBackedGroupStateMap(GroupStateWriteQueue writeQueue, RowSerializer<K, V> serializer) {
+    this(writeQueue, serializer, (key, before, after) -> {});
+  }
+
+  /** Creates an empty table. */
+  public LogBackedGroupStateMap(
+      GroupStateWriteQueue writeQueue,
+      RowSerializer<K, V> serializer,
+      ChangeListener<K, V> listener) {
+    this.writeQueue = writeQueue;
+    this.serializer = serializer;
+    this.listener = listener;
+  }
+
+  /** Returns the row's value, or null. */
+  public @Nullable V get(K key) {
+    return rows.get(key);
+  }
+
+  /** Returns an unmodifiable live view of all rows. */
+  public Map<K, V> rows() {
+    return Collections.unmodifiableMap(rows);
+  }
+
+  /** Returns whether the table has no rows. */
+  public boolean isEmpty() {
+    return rows.isEmpty();
+  }
+
+  /** Sets a row. An unchanged value is not written. */
+  public void put(K key, V value) {
+    if (!value.equals(rows.get(key))) {
+      write(key, value);
+    }
+  }
+
+  /** Removes a row. */
+  public void remove(K key) {
+    if (rows.containsKey(key)) {
+      write(key, null);
+    }
+  }
+
+  private void write(K key, @Nullable V value) {
+    V before = rows.get(key);
+    load(key, value);
+    writeQueue.recordChange(
+        serializer.record(key, value),
+        () -> {
+          load(key, before);
+          return serializer.record(key, before);
+        });
+  }
+
+  /** Applies a row without writing it, as during log replay. */
+  public void load(K key, @Nullable V value) {
+    V before = value == null ? rows.remove(key) : rows.put(key, value);
+    listener.onChange(key, before, value);
+  }
+
+  /** Returns the log records of all rows. */
+  public List<CoordinatorRecord> records() {
+    List<CoordinatorRecord> records = new ArrayList<>();
+    rows.forEach((key, value) -> records.add(serializer.record(key, value)));
+    return records;
+  }
+
+  /** Returns the tombstones of all rows. */
+  public List<CoordinatorRecord> tombstones() {
+    List<CoordinatorRecord> tombstones = new ArrayList<>();
+    rows.keySet().forEach(key -> tombstones.add(serializer.record(key, null)));
+    return tombstones;
+  }
+}

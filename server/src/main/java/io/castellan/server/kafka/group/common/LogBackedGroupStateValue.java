@@ -1,0 +1,69 @@
+package io.castellan.server.kafka.group.common;
+
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link LogBackedGroupStateMap} with at most one row, for group-level values such as the epoch.
+ * Owned by its group.
+ *
+ * @param <V> an immutable value
+ */
+public final class LogBackedGroupStateValue<V> {
+  private static final String ROW = "";
+
+  private final LogBackedGroupStateMap<String, V> table;
+  private final V defaultValue;
+
+  /**
+   * Creates an empty cell.
+   *
+   * @param defaultValue the value returned while there is no row
+   * @param serializer converts a value to its log record, or null to a tombstone
+   */
+  public LogBackedGroupStateValue(
+      GroupStateWriteQueue writeQueue,
+      V defaultValue,
+      Function<@Nullable V, CoordinatorRecord> serializer) {
+    this.defaultValue = defaultValue;
+    this.table = new LogBackedGroupStateMap<>(writeQueue, (row, value) -> serializer.apply(value));
+  }
+
+  /** Returns the value, or the default if there is no row. */
+  public V get() {
+    V value = table.get(ROW);
+    return value == null ? defaultValue : value;
+  }
+
+  /** Returns whether the row exists. */
+  public boolean isPresent() {
+    return !table.isEmpty();
+  }
+
+  /** Sets the value. An unchanged value is not written. */
+  public void put(V value) {
+    table.put(ROW, value);
+  }
+
+  /** Removes the row. */
+  public void remove() {
+    table.remove(ROW);
+  }
+
+  /** Applies a value replayed from the log. */
+  public void load(@Nullable V value) {
+    table.load(ROW, value);
+  }
+
+  /** Returns the row's log record, or an empty list if there is no row. */
+  public List<CoordinatorRecord> records() {
+    return table.records();
+  }
+
+  /** Returns the row's tombstone, or an empty list if there is no row. */
+  public List<CoordinatorRecord> tombstones() {
+    return table.tombstones();
+  }
+}

@@ -1,0 +1,19 @@
+package io.castellan.server.kafka.log;
+
+/** The result of a finished compaction pass, which a log uses to advance its cleaner offset. */
+public interface CompactionPassResult {
+  /** Returns the offset up to which the log is clean once all groups have been swapped in. */
+  long endOffset();
+
+  /**
+   * Returns how many times the log had been truncated when the compaction started, to detect a
+   * truncation since then.
+   */
+  int truncationCount();
+
+  /**
+   * Returns true if this pass is for the given log instance, and not for an earlier log of the same
+   * partition.
+   */
+  boolean isFor(PartitionLog other);
+}

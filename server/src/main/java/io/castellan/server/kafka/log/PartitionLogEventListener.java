@@ -1,0 +1,46 @@
+package io.castellan.server.kafka.log;
+
+/**
+ * Callbacks from a {@link PartitionLog} to the partition that owns it. Called on the log's lane.
+ */
+public interface PartitionLogEventListener {
+  /**
+   * The callbacks for a log that no partition owns, such as a future log. Such a log is never
+   * repaired.
+   */
+  PartitionLogEventListener NONE =
+      new PartitionLogEventListener() {
+        @Override
+        public RateLimitedPartitionLogger logger() {
+          return new RateLimitedPartitionLogger(Runnable::run);
+        }
+
+        @Override
+        public boolean allowsRepair() {
+          return false;
+        }
+
+        @Override
+        public void onRecordsLost(long fromOffset) {}
+
+        @Override
+        public void onRepaired() {}
+      };
+
+  /** Returns the rate-limited logger for messages about the partition. */
+  RateLimitedPartitionLogger logger();
+
+  /**
+   * Returns true if missing files may be recreated, which is not the case if their volume is gone.
+   */
+  boolean allowsRepair();
+
+  /**
+   * Reports that a repair of missing or corrupt files is about to drop records from this offset on.
+   * It is called before readers see the gap, and the partition must not call back into the log.
+   */
+  void onRecordsLost(long fromOffset);
+
+  /** Reports that missing files were recreated. The owner must not call back into the log. */
+  void onRepaired();
+}

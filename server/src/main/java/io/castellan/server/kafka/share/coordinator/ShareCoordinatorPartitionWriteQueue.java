@@ -1,0 +1,158 @@
+package io.castellan.server.kafka.share.coordinator;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ShareStateRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A share partition's entry in the share coordinator. One record is written at a time, and requests
+ * that arrive in the meantime wait. Owned by its shard.
+ */
+final class ShareCoordinatorPartitionWriteQueue {
+  /**
+   * The limit on queued requests. Callers wait for each response before they send the next request,
+   * so only a faulty caller reaches it.
+   */
+  private static final int MAX_WAITING = 100;
+
+  final SharePartitionKey key;
+
+  /** The committed state; null if the log has none. */
+  @Nullable ShareCoordinatorPartitionState state;
+
+  private final ArrayDeque<QueuedOperation> waiting = new ArrayDeque<>(0);
+  private boolean writing;
+
+  /**
+   * Whether a failed append may have reached the log, in which case the next record must be a
+   * snapshot.
+   */
+  private boolean logMayDiverge;
+
+  /** A request that runs when no write is in flight. */
+  interface Operation {
+    void run(long nowMs, CoordinatorEffects out);
+  }
+
+  private record QueuedOperation(Operation request, Consumer<ErrorCode> onError) {}
+
+  ShareCoordinatorPartitionWriteQueue(SharePartitionKey key) {
+    this.key = key;
+  }
+
+  /**
+   * Runs a request now, or after the in-flight write completes.
+   *
+   * @param onError called instead if the request cannot run
+   */
+  void submit(Operation request, Consumer<ErrorCode> onError, long nowMs, CoordinatorEffects out) {
+    if (!writing) {
+      request.run(nowMs, out);
+    } else if (waiting.size() < MAX_WAITING) {
+      waiting.add(new QueuedOperation(request, onError));
+    } else {
+      out.respond(onError, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    }
+  }
+
+  /**
+   * Writes a state change, as an update record or a new snapshot.
+   *
+   * @param updatesPerSnapshot the maximum number of updates after a snapshot
+   * @param callback receives {@code NONE} once the record is committed, or the error
+   */
+  void update(
+      ShareCoordinatorPartitionState before,
+      ShareStateRecord.Update update,
+      int updatesPerSnapshot,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorEffects out) {
+    if (before.updatesSinceSnapshot() < updatesPerSnapshot && !logMayDiverge) {
+      append(
+          ShareGroupStateRecordSerde.update(key, update),
+          () -> before.apply(update),
+          callback,
+          out);
+      return;
+    }
+    ShareCoordinatorPartitionState after =
+        new ShareCoordinatorPartitionState(before.snapshot(before.snapshotEpoch(), nowMs));
+    after.apply(update);
+    snapshot(after.snapshot(before.snapshotEpoch() + 1, nowMs), callback, out);
+  }
+
+  /** Writes a snapshot record. */
+  void snapshot(
+      ShareStateRecord.Snapshot snapshot, Consumer<ErrorCode> callback, CoordinatorEffects out) {
+    append(
+        ShareGroupStateRecordSerde.snapshot(key, snapshot),
+        () -> {
+          state = new ShareCoordinatorPartitionState(snapshot);
+          logMayDiverge = false;
+        },
+        callback,
+        out);
+  }
+
+  /** Writes a tombstone. */
+  void delete(Consumer<ErrorCode> callback, CoordinatorEffects out) {
+    append(ShareGroupStateRecordSerde.tombstone(key), () -> state = null, callback, out);
+  }
+
+  private void append(
+      CoordinatorRecord record,
+      Runnable whenWritten,
+      Consumer<ErrorCode> callback,
+      CoordinatorEffects out) {
+    writing = true;
+    out.append(
+        List.of(record),
+        (error, nowMs, next) -> {
+          writing = false;
+          if (error == ErrorCode.NONE) {
+            whenWritten.run();
+          } else {
+            logMayDiverge = true;
+          }
+          next.respond(callback, toCoordinatorError(error));
+          while (!writing && !waiting.isEmpty()) {
+            waiting.remove().request.run(nowMs, next);
+          }
+        });
+  }
+
+  /** Returns whether the entry has no state and no pending work, so it can be removed. */
+  boolean isUnused() {
+    return state == null && !writing && waiting.isEmpty();
+  }
+
+  /** Fails the queued requests because the coordinator has moved. */
+  void close(CoordinatorEffects out) {
+    waiting.forEach(queued -> out.respond(queued.onError, ErrorCode.NOT_COORDINATOR));
+    waiting.clear();
+  }
+
+  /**
+   * Converts the error from appending to the share state log into the error that the share
+   * coordinator returns.
+   */
+  private static ErrorCode toCoordinatorError(ErrorCode appendError) {
+    return switch (appendError) {
+      case UNKNOWN_TOPIC_OR_PARTITION,
+          NOT_ENOUGH_REPLICAS,
+          NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+          REQUEST_TIMED_OUT ->
+          ErrorCode.COORDINATOR_NOT_AVAILABLE;
+      case NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR -> ErrorCode.NOT_COORDINATOR;
+      case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> ErrorCode.UNKNOWN_SERVER_ERROR;
+      default -> appendError;
+    };
+  }
+}

@@ -1,0 +1,40 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.record.RecordBatch;
+
+/**
+ * The transaction V2 (KIP-890) state of a transactional id. Every commit or abort bumps the
+ * producer epoch, and an exhausted epoch rotates the producer id.
+ *
+ * @param bumpsEpoch whether the last change used transaction V2
+ * @param previousProducerId the producer id that the last rotation replaced; -1 for none
+ * @param nextProducerId the producer id that takes over when the transaction completes; -1 if it
+ *     stays the same
+ */
+record TransactionV2ProducerState(
+    boolean bumpsEpoch, long previousProducerId, long nextProducerId) {
+  /** Transaction V1, in which ending a transaction keeps the epoch. */
+  static final TransactionV2ProducerState NONE =
+      new TransactionV2ProducerState(false, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
+
+  /** Transaction V2 without a producer id rotation. */
+  static final TransactionV2ProducerState BUMP =
+      new TransactionV2ProducerState(true, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
+
+  static TransactionV2ProducerState of(boolean bumpsEpoch) {
+    return bumpsEpoch ? BUMP : NONE;
+  }
+
+  /** Returns the transaction V2 state that rotates to a new producer id. */
+  static TransactionV2ProducerState withNextProducerId(long nextProducerId) {
+    return new TransactionV2ProducerState(true, RecordBatch.NO_PRODUCER_ID, nextProducerId);
+  }
+
+  boolean hasPreviousProducerId() {
+    return previousProducerId != RecordBatch.NO_PRODUCER_ID;
+  }
+
+  boolean hasNextProducerId() {
+    return nextProducerId != RecordBatch.NO_PRODUCER_ID;
+  }
+}

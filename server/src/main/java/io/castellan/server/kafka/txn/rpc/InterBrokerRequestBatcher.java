@@ -1,0 +1,153 @@
+package io.castellan.server.kafka.txn.rpc;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.server.kafka.interbroker.ApiVersionNegotiator;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the requests of one API to one other broker. One request is in flight at a time, and
+ * entries that arrive in the meantime are batched into the next, in order. Owned by the client's
+ * event loop.
+ *
+ * @param <K> the key by which the response identifies an entry
+ * @param <E> an entry of a request, with its callback
+ * @param <R> the response record
+ */
+final class InterBrokerRequestBatcher<K, E, R extends Record> {
+  private static final Logger log = LoggerFactory.getLogger(InterBrokerRequestBatcher.class);
+
+  private static final int MAX_ENTRIES_PER_REQUEST = 500;
+
+  /**
+   * The API-specific part of a {@link InterBrokerRequestBatcher}, which builds requests and
+   * interprets responses.
+   */
+  interface Protocol<K, E, R extends Record> {
+    ApiKey api();
+
+    int maxVersion();
+
+    Class<R> responseType();
+
+    /** Returns the entry's key. A request has at most one entry per key. */
+    K keyOf(E entry);
+
+    Record buildRequest(Collection<E> entries);
+
+    /**
+     * Completes the entries that have a result in the response, and removes them from the map of
+     * pending entries.
+     */
+    void handleResponse(R response, Map<K, E> inFlight);
+
+    /** Completes an entry that got no result, with an outcome that makes its caller retry. */
+    void fail(E entry);
+
+    /** Returns whether requests can be sent at the negotiated version. */
+    default boolean supports(int version) {
+      return true;
+    }
+
+    /** Completes an entry that was not sent, because the negotiated version is not supported. */
+    default void completeUnsupported(E entry) {
+      fail(entry);
+    }
+  }
+
+  private final InterBrokerClient client;
+  private final Executor loop;
+  private final Protocol<K, E, R> protocol;
+  private final ApiVersionNegotiator apiVersion;
+  private final ArrayDeque<E> waiting = new ArrayDeque<>();
+  private boolean requestInFlight;
+
+  /**
+   * Creates a channel.
+   *
+   * @param loop the client's event loop
+   */
+  InterBrokerRequestBatcher(InterBrokerClient client, Executor loop, Protocol<K, E, R> protocol) {
+    this.client = client;
+    this.loop = loop;
+    this.protocol = protocol;
+    this.apiVersion = new ApiVersionNegotiator(client, protocol.api(), protocol.maxVersion());
+  }
+
+  /** Queues an entry for sending. Thread-safe. */
+  void submit(E entry) {
+    loop.execute(
+        () -> {
+          waiting.add(entry);
+          sendNext();
+        });
+  }
+
+  private void sendNext() {
+    if (requestInFlight || waiting.isEmpty()) {
+      return;
+    }
+    requestInFlight = true;
+    apiVersion.negotiate(
+        version -> {
+          if (protocol.supports(version)) {
+            send(version);
+          } else {
+            completeWaiting(protocol::completeUnsupported);
+          }
+        },
+        reason -> {
+          log.debug("Failed to negotiate the API version api={} reason={}", protocol.api(), reason);
+          completeWaiting(protocol::fail);
+        });
+  }
+
+  private void completeWaiting(Consumer<E> completion) {
+    requestInFlight = false;
+    List<E> entries = List.copyOf(waiting);
+    waiting.clear();
+    entries.forEach(completion);
+  }
+
+  private void send(int version) {
+    Map<K, E> inFlight = new LinkedHashMap<>();
+    while (!waiting.isEmpty()
+        && inFlight.size() < MAX_ENTRIES_PER_REQUEST
+        && inFlight.putIfAbsent(protocol.keyOf(waiting.element()), waiting.element()) == null) {
+      waiting.remove();
+    }
+    client.send(
+        protocol.api(),
+        version,
+        protocol.buildRequest(inFlight.values()),
+        protocol.responseType(),
+        new InterBrokerCallback<R>() {
+          @Override
+          public void onResponse(R response) {
+            protocol.handleResponse(response, inFlight);
+            finishRequest(inFlight.values());
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            log.debug("Inter-broker request failed api={} reason={}", protocol.api(), reason);
+            finishRequest(inFlight.values());
+          }
+        });
+  }
+
+  private void finishRequest(Collection<E> withoutResult) {
+    withoutResult.forEach(protocol::fail);
+    requestInFlight = false;
+    sendNext();
+  }
+}

@@ -1,0 +1,148 @@
+package io.castellan.server.simulation.files;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.random.RandomGenerator;
+
+/**
+ * Replays a {@link SimulatedDiskChangeJournal} and reconstructs the directory that a crash at each
+ * point would leave. Not thread-safe.
+ *
+ * <pre>{@code
+ * PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
+ * for (int point = disk.journal().beginning(); point <= disk.journal().now(); point++) {
+ *   replay.advanceTo(point);
+ *   replay.afterPowerLoss(seed, Files.createDirectory(scratch.resolve("at-" + point)));
+ *   // open the store there: everything acknowledged before this point must be present
+ * }
+ * }</pre>
+ */
+public final class PostCrashDiskStateGenerator {
+  private final List<SimulatedDiskChange> changes;
+  private final Map<Integer, SimulatedFileContent> files = new HashMap<>();
+  private final SimulatedDirectoryTree tree = new SimulatedDirectoryTree();
+  private final SimulatedDirectoryTree syncedTree = new SimulatedDirectoryTree();
+  private final List<SimulatedDiskChange.DirectoryChange> unsynced = new ArrayList<>();
+  private int crashPoint;
+
+  /** Creates a replay of the changes recorded so far, positioned at the journal's beginning. */
+  public PostCrashDiskStateGenerator(SimulatedDiskChangeJournal journal) {
+    this.changes = journal.changes();
+    advanceTo(journal.beginning());
+  }
+
+  /**
+   * Returns the current crash point: the number of journaled disk changes that have been replayed
+   * so far.
+   */
+  public int crashPoint() {
+    return crashPoint;
+  }
+
+  /** Returns the last point at which a crash can be simulated, which is the end of the journal. */
+  public int end() {
+    return changes.size();
+  }
+
+  /**
+   * Applies the changes up to a crash point.
+   *
+   * @param to the target, which must not be before the current crash point
+   */
+  public void advanceTo(int to) {
+    if (to < crashPoint) {
+      throw new IllegalArgumentException(
+          "crash point: " + to + " (expected: >= " + crashPoint + ")");
+    }
+    while (crashPoint < to) {
+      apply(changes.get(crashPoint++));
+    }
+  }
+
+  private void apply(SimulatedDiskChange change) {
+    if (change instanceof SimulatedDiskChange.Write write) {
+      contentOf(write.file()).write(write.position(), write.bytes());
+    } else if (change instanceof SimulatedDiskChange.Truncate truncate) {
+      contentOf(truncate.file()).truncate(truncate.size());
+    } else if (change instanceof SimulatedDiskChange.Fsync fsync) {
+      contentOf(fsync.file()).fsync();
+    } else if (change instanceof SimulatedDiskChange.FailedFsync fsync) {
+      contentOf(fsync.file()).failFsync();
+    } else if (change instanceof SimulatedDiskChange.FsyncDirectory fsync) {
+      syncDirectory(fsync.directory());
+    } else if (change instanceof SimulatedDiskChange.DirectoryChange directoryChange) {
+      tree.apply(directoryChange);
+      unsynced.add(directoryChange);
+    }
+  }
+
+  private void syncDirectory(int directory) {
+    for (Iterator<SimulatedDiskChange.DirectoryChange> iterator = unsynced.iterator();
+        iterator.hasNext(); ) {
+      SimulatedDiskChange.DirectoryChange change = iterator.next();
+      if (change.touches(directory)) {
+        syncedTree.apply(change);
+        iterator.remove();
+      }
+    }
+  }
+
+  private SimulatedFileContent contentOf(int file) {
+    return files.computeIfAbsent(file, unknown -> new SimulatedFileContent());
+  }
+
+  /** Writes the content of a simulated file to a real file. */
+  @FunctionalInterface
+  private interface Copier {
+    void copy(SimulatedFileContent content, Path target) throws IOException;
+  }
+
+  /**
+   * Reconstructs the directory after a process kill, which preserves everything written.
+   *
+   * @param target an empty directory
+   */
+  public void afterKill(Path target) throws IOException {
+    restore(tree, 0, target, SimulatedFileContent::copyTo);
+  }
+
+  /** Reconstructs the directory after a power loss that preserves only fsynced data. */
+  public void afterPowerLoss(Path target) throws IOException {
+    restore(syncedTree, 0, target, SimulatedFileContent::copySyncedTo);
+  }
+
+  /**
+   * Reconstructs the directory after a power loss that also preserves random unsynced pages and a
+   * random prefix of the unsynced directory changes.
+   *
+   * @param seed the seed for those choices
+   */
+  public void afterPowerLoss(long seed, Path target) throws IOException {
+    RandomGenerator random = new Random(seed);
+    SimulatedDirectoryTree torn = new SimulatedDirectoryTree(syncedTree);
+    int kept = random.nextInt(unsynced.size() + 1);
+    unsynced.subList(0, kept).forEach(torn::apply);
+    restore(torn, 0, target, (content, file) -> content.copyTornTo(file, random));
+  }
+
+  private void restore(SimulatedDirectoryTree from, int directory, Path target, Copier copier)
+      throws IOException {
+    for (Map.Entry<String, Integer> entry : from.entriesOf(directory).entrySet()) {
+      Path path = target.resolve(entry.getKey());
+      int node = entry.getValue();
+      if (tree.isDirectory(node)) {
+        Files.createDirectory(path);
+        restore(from, node, path, copier);
+      } else {
+        copier.copy(contentOf(node), path);
+      }
+    }
+  }
+}
