@@ -8,9 +8,11 @@ import io.castellan.compat.harness.ReleasedCastellanBuild;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.config.Options;
 import japicmp.model.AccessModifier;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
+import japicmp.output.OutputFilter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +51,11 @@ class PublicApiTest {
         new JarArchiveComparator(options)
             .compare(
                 archives(List.of(released)), archives(ReleasedCastellanBuild.currentClasses()));
+
+    // The comparison includes private members, which are not API.
+    Options visibleOnly = Options.newDefault();
+    visibleOnly.setAccessModifier(AccessModifier.PROTECTED);
+    new OutputFilter(visibleOnly).filter(compared);
 
     Set<String> notCompared = new TreeSet<>(api);
     List<String> incompatible = new ArrayList<>();
