@@ -221,7 +221,8 @@ public final class Castellan {
       return started.get(STARTUP_ABORT_TIMEOUT_SECONDS, TimeUnit.SECONDS).orElse(null);
     } catch (TimeoutException e) {
       log.warn(
-          "Startup did not abort within {} s; exiting without a clean shutdown",
+          "Shutdown was requested during startup, but startup did not stop within {} s; exiting"
+              + " without a clean shutdown",
           STARTUP_ABORT_TIMEOUT_SECONDS);
     } catch (InterruptedException | ExecutionException e) {
       log.warn(

@@ -63,7 +63,7 @@ final class StartupSummary {
         advertised.add(
             new Endpoint(endpoint.listener(), endpoint.host(), endpoint.port()).toString());
       }
-      lines.add("Kafka clients can connect to " + advertised + " (advertised.listeners)");
+      lines.add("Kafka clients are told to connect to " + advertised + " (advertised.listeners)");
     }
     StringJoiner logDirs = new StringJoiner(", ");
     for (Path logDir : config.logs().dirs()) {

@@ -154,7 +154,7 @@ class CastellanTest {
               ".* broker started id=0 .*",
               endingWith("ZooKeeper clients can connect to 127.0.0.1:" + port),
               endingWith("ZooKeeper data is in " + directory.resolve("zookeeper")),
-              ".* Kafka clients can connect to PLAINTEXT://127.0.0.1:[1-9]\\d* .*",
+              ".* Kafka clients are told to connect to PLAINTEXT://127.0.0.1:[1-9]\\d* .*",
               endingWith("Kafka data is in " + directory.resolve("logs")),
               ".* Castellan is ready.*"),
           lines(output).stream()

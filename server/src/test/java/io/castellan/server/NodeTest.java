@@ -84,7 +84,7 @@ class NodeTest {
           zooKeeper.startupSummary());
       assertEquals(
           List.of(
-              "Kafka clients can connect to PLAINTEXT://localhost:%d (advertised.listeners)"
+              "Kafka clients are told to connect to PLAINTEXT://localhost:%d (advertised.listeners)"
                   .formatted(kafkaPort),
               "Kafka data is in %s/a, %s/b".formatted(absolute, absolute)),
           broker.startupSummary());
@@ -191,7 +191,7 @@ class NodeTest {
                   + port
                   + " (listening on all interfaces) while the ensemble has a quorum",
               "ZooKeeper data is in " + directory.resolve("member"),
-              "Kafka clients can connect to PLAINTEXT://127.0.0.1:%d (advertised.listeners)"
+              "Kafka clients are told to connect to PLAINTEXT://127.0.0.1:%d (advertised.listeners)"
                   .formatted(kafkaPort),
               "Kafka data is in " + logs),
           node.startupSummary());

@@ -116,7 +116,10 @@ final class ZkConnector {
                         .addLast(new LengthFieldBasedFrameDecoder(maxReceivedBytes, 0, 4, 0, 4))
                         .addLast(
                             new ZkClientConnection(
-                                session, address.toString(), connectTimeoutMs, maxSentBytes));
+                                session,
+                                address.toString().replace("/<unresolved>", ""),
+                                connectTimeoutMs,
+                                maxSentBytes));
                   }
                 });
     if (servers.channel() != LocalChannel.class) {

@@ -129,8 +129,9 @@ public final class LogDirectories implements AutoCloseable {
       directory.markPossibleDataLoss();
     } catch (StorageException e) {
       log.warn(
-          "Failed to save the list of missing partition directories; check the disk before"
-              + " restarting the broker directory={} reason={}",
+          "Failed to record on disk which partitions lost their logs, so after a restart they could"
+              + " become leaders with empty logs. Check the disk before restarting the broker"
+              + " directory={} reason={}",
           directory.path(),
           e.getMessage());
     }

@@ -94,7 +94,8 @@ public final class ZabEpochFiles {
               + acceptedEpoch
               + " is lower than currentEpoch "
               + currentEpoch
-              + ". Restore the file, or move version-2 away to resync from the leader");
+              + ". Restore all of version-2 from one backup or, if the other servers have a leader,"
+              + " move version-2 away to resync from it");
     }
     if (lastZxid >= 0) {
       if (storedCurrent.isEmpty() || storedCurrent.getAsLong() != currentEpoch) {
@@ -143,8 +144,8 @@ public final class ZabEpochFiles {
             + currentEpoch
             + " is lower than epoch "
             + logEpoch
-            + " of the last logged transaction. Restore the file, or move version-2 away to resync"
-            + " from the leader");
+            + " of the last logged transaction. Restore all of version-2 from one backup or, if the"
+            + " other servers have a leader, move version-2 away to resync from it");
   }
 
   /**

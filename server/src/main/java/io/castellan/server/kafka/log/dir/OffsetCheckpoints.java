@@ -254,10 +254,10 @@ public final class OffsetCheckpoints {
       }
       corruptCheckpoints.add(checkpoint);
       LOG.warn(
-          "Rebuilding the damaged checkpoint file {}. As a result, {} reason={}",
+          "Rebuilding the damaged checkpoint file {} ({}). As a result, {}",
           path.resolve(checkpoint),
-          consequence(checkpoint),
-          e.getMessage());
+          e.getMessage(),
+          consequence(checkpoint));
       SegmentFiles.delete(path.resolve(checkpoint));
     }
     // After a clean shutdown, the recovery point and high watermark checkpoints have an entry for
