@@ -7,8 +7,8 @@ import java.util.function.BiConsumer;
 /** Counts open connections by listener and client software. Thread-safe. */
 public final class ClientConnectionCounts {
   /**
-   * The maximum number of distinct keys. It is limited because clients choose their own software
-   * names.
+   * The maximum number of combinations of listener and client software that are counted separately.
+   * A limit is needed because clients choose their own software names.
    */
   private static final int MAX_KEYS = 1_000;
 

@@ -22,7 +22,10 @@ public record ClientSoftwareNameAndVersion(String name, String version) {
   private static final String JAVA = "apache-kafka-java";
   private static final String UNKNOWN_NAME = "unknown";
 
-  /** Used until the connection's first request has been read. */
+  /**
+   * The placeholder for a client whose software is not known yet, because its first request has not
+   * been read.
+   */
   public static final ClientSoftwareNameAndVersion UNKNOWN =
       new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "");
 

@@ -19,7 +19,9 @@ final class ConnectionMuteRefCount {
     responses.pause(true);
   }
 
-  /** Ends one pause. Reading resumes if it was the last. */
+  /**
+   * Removes one reason for pausing reads from the connection. Reading resumes if no reason is left.
+   */
   void resume() {
     activePauses--;
     responses.pause(activePauses > 0);

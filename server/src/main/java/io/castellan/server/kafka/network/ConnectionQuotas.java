@@ -27,8 +27,8 @@ public final class ConnectionQuotas {
   private static final Logger log = LoggerFactory.getLogger(ConnectionQuotas.class);
 
   /**
-   * The burst allowance: after an idle period, as many connections may be accepted at once as the
-   * creation rate allows in this time.
+   * The length of the allowed connection burst, in microseconds. After an idle period, this much
+   * time's worth of {@code max.connection.creation.rate} may be accepted at once.
    */
   private static final long BURST_MICROS = 1_000_000;
 
@@ -136,8 +136,9 @@ public final class ConnectionQuotas {
 
   /**
    * Charges one new connection to a creation rate limit and returns how long the next connection
-   * must wait. Each connection advances {@code consumedUntilMicros} by the interval that the rate
-   * allows per connection, starting from at most {@link #BURST_MICROS} in the past.
+   * must wait. {@code consumedUntilMicros} is the time up to which the rate's allowance has been
+   * used, and each connection advances it by {@code 1 / rate} seconds. It is first raised to {@link
+   * #BURST_MICROS} before now, which limits the burst after an idle period.
    */
   private static long recordAndGetDelayMs(
       AtomicLong consumedUntilMicros, int rate, long nowMicros) {

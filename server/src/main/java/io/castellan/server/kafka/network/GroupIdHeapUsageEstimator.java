@@ -14,16 +14,20 @@ import io.castellan.kafka.protocol.message.WriteShareGroupState;
 
 /**
  * Estimates the memory taken by copies of a long group ID. Some requests carry the ID once, but the
- * broker builds a key from it for each partition, which the decoding limits do not account for.
+ * broker copies it into a key for each partition. The request decoding limits do not account for
+ * these copies.
  */
 final class GroupIdHeapUsageEstimator {
   /**
-   * The number of request entries below which the copies of even the longest group ID take
-   * negligible memory.
+   * The number of entries, such as partitions, below which a request's copies of the group ID are
+   * ignored. They take negligible memory even for the longest group ID.
    */
   private static final int MIN_ENTRIES = 64;
 
-  /** The group ID length that {@link KafkaRequestResourceLimits#BYTES_PER_ENTRY} already covers. */
+  /**
+   * The longest group ID whose copies are already included in the {@link
+   * KafkaRequestResourceLimits#BYTES_PER_ENTRY} memory estimate.
+   */
   private static final int TYPICAL_ID_LENGTH = 64;
 
   private GroupIdHeapUsageEstimator() {}

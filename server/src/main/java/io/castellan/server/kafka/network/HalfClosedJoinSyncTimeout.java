@@ -24,8 +24,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class HalfClosedJoinSyncTimeout {
   /**
-   * How long a request may stay pending after the client has half-closed the connection. It is
-   * longer than an ordinary rebalance, including {@code group.initial.rebalance.delay.ms}.
+   * How long a JoinGroup or SyncGroup request may stay pending after the client has half-closed the
+   * connection. It is longer than an ordinary rebalance, including {@code
+   * group.initial.rebalance.delay.ms}.
    */
   static final long GRACE_MS = 10_000;
 
@@ -37,9 +38,9 @@ final class HalfClosedJoinSyncTimeout {
   private final Codecs codecs;
 
   /**
-   * The connection's most recent JoinGroup and SyncGroup requests, which include all that still
-   * await a response. Timing out a request that has already completed is harmless, because its
-   * second response is ignored.
+   * The connection's most recent JoinGroup and SyncGroup requests. Every such request that still
+   * awaits a response is among them. Timing out one that has already completed is harmless, because
+   * the second response is ignored.
    */
   private final ArrayDeque<DelayedRequest> recentRequests = new ArrayDeque<>(0);
 

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 final class IdleConnectionTimer extends IdleStateHandler {
   private boolean inReadComplete;
 
-  /** The progress of the pending writes at the last idle check. */
+  /** How much of the response being sent had been written to the socket at the last idle check. */
   private long lastWriteProgress;
 
   IdleConnectionTimer(long maxIdleMs) {
@@ -25,8 +25,8 @@ final class IdleConnectionTimer extends IdleStateHandler {
   }
 
   /**
-   * Notes that a socket read is completing, so that flushing its responses does not reset the idle
-   * timer a second time. Most responses are flushed at this point.
+   * Sets a flag while the end of a socket read is processed, which is when most responses are
+   * flushed. The read has already reset the idle timer, so those flushes need not reset it again.
    */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {

@@ -52,12 +52,12 @@ public final class KafkaApiHandlerBinding<Q extends Record, R extends Record> {
     return handler;
   }
 
-  /** Returns the request record, which is also the request's schema. */
+  /** Returns the Java record class of the request, which also defines the request's schema. */
   public Class<Q> requestType() {
     return requestType;
   }
 
-  /** Returns the response record, which is also the response's schema. */
+  /** Returns the Java record class of the response, which also defines the response's schema. */
   public Class<R> responseType() {
     Class<R> type = responseType;
     if (type == null) {
@@ -67,7 +67,8 @@ public final class KafkaApiHandlerBinding<Q extends Record, R extends Record> {
     return type;
   }
 
-  // A handler's response type is the Response record declared next to its Request record.
+  // The cast is safe, because a handler's response type is always the Response record declared next
+  // to its Request record.
   @SuppressWarnings("unchecked")
   private Class<R> loadResponseType() {
     String name = requestType.getName().replace(REQUEST_SUFFIX, "$Response");

@@ -51,14 +51,16 @@ public final class KafkaApiHandlerRegistry {
 
   private final Map<ApiKey, Short> maxAdvertisedVersions = new ConcurrentHashMap<>();
 
-  /** Serves an API in every version that the protocol module can read and write. */
+  /**
+   * Registers a handler for every version of its API that the protocol module can read and write.
+   */
   public <Q extends Record, R extends Record> void register(
       Class<Q> requestType, KafkaApiHandler<Q, R> handler) {
     KafkaApiHandlerBinding<Q, R> binding = new KafkaApiHandlerBinding<>(requestType, handler);
     add(binding, binding.api().maxVersion());
   }
 
-  /** Serves an API up to and including {@code maxVersion}. */
+  /** Registers a handler for the versions of its API up to and including {@code maxVersion}. */
   public <Q extends Record, R extends Record> void register(
       Class<Q> requestType, KafkaApiHandler<Q, R> handler, int maxVersion) {
     add(new KafkaApiHandlerBinding<>(requestType, handler), maxVersion);
@@ -88,7 +90,7 @@ public final class KafkaApiHandlerRegistry {
    * Stops advertising versions above {@code maxVersion}. Clients that already use a higher version
    * are still served.
    *
-   * @return true if the API was not capped before
+   * @return true if this is the first time that the API's advertised versions are limited
    */
   public boolean capAdvertisedVersion(ApiKey api, int maxVersion) {
     return maxAdvertisedVersions.put(api, (short) maxVersion) == null;

@@ -48,15 +48,15 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   static final int MAX_OUTSTANDING = 16;
 
   /**
-   * The number of outstanding Produce requests at which reading pauses. It is higher than for other
-   * APIs, because Produce responses are small and a lane needs fewer writes when it can batch more
-   * requests.
+   * The number of outstanding Produce requests at which reading from the connection pauses. It is
+   * higher than for other APIs, because Produce responses are small and more queued requests can be
+   * combined into fewer disk writes.
    */
   private static final int MAX_OUTSTANDING_PRODUCE = 256;
 
   /**
-   * The weight of a non-Produce request in the limit on outstanding requests, where a Produce
-   * request has a weight of one.
+   * How many Produce requests one request of any other API counts as, in the limit on a
+   * connection's outstanding requests.
    */
   private static final int NON_PRODUCE_WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
@@ -68,10 +68,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   /**
    * The maximum number of pending event loop tasks that may run before a Produce response is sent.
-   * These tasks complete the delayed fetches that were waiting for the appended records. They run
-   * first because consumers wait for the records, whereas the producer waits only for an
-   * acknowledgement. Each task slightly delays the Produce response, so if more tasks are pending,
-   * the response is sent first.
+   * Such tasks send the newly appended records to waiting consumers, whose latency matters more
+   * than that of the producer's acknowledgement. If more tasks than this are pending, the Produce
+   * response is sent first, because each task delays it slightly.
    */
   private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
 
@@ -473,7 +472,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       }
     } else if (event instanceof IdleStateEvent
         && (responses.outstanding() == 0 || !ctx.channel().isWritable())) {
-      // A connection with a delayed fetch is not idle, but one whose client stopped reading is.
+      // Close the connection if it has no outstanding request or its client has stopped reading. A
+      // client that is merely waiting for a delayed fetch is not idle.
       log.debug("Closing idle connection peer={}", identity().peer());
       ctx.close();
     }

@@ -111,8 +111,8 @@ public final class KafkaConnectionAuthenticator {
   }
 
   /**
-   * Returns whether the first frame may be a raw token. Kafka 0.9 clients start GSSAPI without a
-   * handshake.
+   * Returns whether the first frame may be a SASL token without a request header. Kafka 0.9 clients
+   * start GSSAPI without a handshake.
    */
   boolean allowsRawGssapiStart() {
     return state == State.HANDSHAKE

@@ -40,26 +40,30 @@ public record KafkaRequestResourceLimits(
   private static final String MAX_NEW_PARTITIONS_PROPERTY = "castellan.request.max.new.partitions";
 
   /**
-   * The upper bound of the default entry limit on large heaps. It is needed because handlers run on
-   * event loops and each entry takes time.
+   * The cap on the default number of entries, such as topics and partitions, that one request may
+   * contain. The default grows with the heap, but handlers run on event loops and each entry takes
+   * time to process.
    */
   private static final int MAX_DEFAULT_ENTRIES = 300_000;
 
   /**
-   * The default number of resources that one request may change. It matches the number of records
-   * that a KRaft controller allows one request to change.
+   * The default limit on the resources that one request may create or alter. It equals a KRaft
+   * controller's limit on the metadata records that one request may generate.
    */
   private static final int DEFAULT_CHANGES = 10_000;
 
-  /** Estimated heap size of one decoded entry, including its part of the response. */
+  /**
+   * Estimated heap size of one entry of a decoded request, such as a topic or partition, including
+   * its part of the response.
+   */
   static final int BYTES_PER_ENTRY = 256;
 
   /** Estimated heap size of a new partition, with a safety margin. */
   private static final int BYTES_PER_NEW_PARTITION = 8 << 10;
 
   /**
-   * The heap reserved for other uses, which is subtracted before the limit on new partitions is
-   * computed.
+   * The part of the heap that is set aside for everything other than partitions. The limit on the
+   * partitions that one request may create is computed from the rest.
    */
   private static final long RESERVED_BYTES = 64 << 20;
 

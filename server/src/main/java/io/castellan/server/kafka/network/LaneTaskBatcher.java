@@ -6,17 +6,17 @@ import java.util.List;
 
 /**
  * Batches the lane tasks created by the requests of one socket read. The lanes are woken at the end
- * of the read, so each can handle all of its tasks with one write. Owned by the connection's event
- * loop.
+ * of the read, so each can handle all of its tasks with one disk write. Owned by the connection's
+ * event loop.
  *
- * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. The
- * lane's own thread runs them instead if there are many, because two threads then finish sooner, or
- * if the caller says that a task may be slow.
+ * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. There
+ * are two exceptions, in which the lane's own thread runs them: the caller says that a task may be
+ * slow, or there are so many tasks that two threads finish sooner.
  */
 public final class LaneTaskBatcher {
   /**
-   * The number of batched tasks at which the lanes are woken without waiting for the socket read to
-   * end. The lanes then have a large enough batch to work on while the event loop keeps reading.
+   * The maximum number of tasks to collect during one socket read before waking their lanes. The
+   * lanes then have a large enough batch to work on while the event loop keeps reading.
    */
   private static final int MAX_PENDING_TASKS = 16;
 
@@ -25,12 +25,15 @@ public final class LaneTaskBatcher {
   private boolean runInline;
   private int pendingTasks;
 
-  /** Marks the start of a read. {@link #end} must follow. */
+  /** Marks the start of a socket read. {@link #end} must follow. */
   void begin() {
     reading = true;
   }
 
-  /** Marks the end of the read and runs or wakes the lanes that have tasks. */
+  /**
+   * Marks the end of a socket read. Each lane that received tasks during the read is either woken
+   * or has its tasks run on the calling thread.
+   */
   void end() {
     reading = false;
     for (int i = 0; i < lanes.size(); i++) {
@@ -66,8 +69,8 @@ public final class LaneTaskBatcher {
     if (++pendingTasks >= MAX_PENDING_TASKS) {
       lanes.forEach(Lane::wake);
       lanes.clear();
-      // Reset the count to 1 rather than 0, which keeps the remaining tasks of this socket read
-      // from running on the event loop.
+      // A count of 0 would make the next task look like the first of this socket read, which may
+      // run on the event loop. Use 1, so that the remaining tasks run on the lanes' own threads.
       pendingTasks = 1;
       runInline = false;
     }

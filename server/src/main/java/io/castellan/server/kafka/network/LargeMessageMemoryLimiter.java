@@ -20,8 +20,8 @@ final class LargeMessageMemoryLimiter {
   private final AtomicLong requestBytes = new AtomicLong();
 
   /**
-   * Allocates the buffers of large responses, so its memory metric is the total size of those not
-   * yet written to their sockets.
+   * The allocator for large responses only. Its used-memory metric is therefore the total size of
+   * the large responses not yet written to their sockets.
    */
   private final UnpooledByteBufAllocator responseBuffers = new UnpooledByteBufAllocator(true);
 

@@ -22,7 +22,7 @@ public record ListenerContext(
     StartupGate startupGate,
     Authorizer authorizer,
     ClientQuotaManager quotas) {
-  /** Returns a context without limits. */
+  /** Returns a listener context without connection limits, memory limits, ACLs or client quotas. */
   public static ListenerContext unlimited() {
     return of(
         ConnectionQuotas.none(),

@@ -77,7 +77,10 @@ public final class RequestContext {
     this.produceLimiter = produceLimiter;
   }
 
-  /** Creates a context for a request that did not arrive in a frame. */
+  /**
+   * Creates a context for a request that was not read from a socket and therefore has no frame
+   * buffer.
+   */
   public static RequestContext withoutFrame(
       RequestHeader header, KafkaConnectionIdentity connection, EventLoop eventLoop) {
     return new RequestContext(
@@ -131,15 +134,18 @@ public final class RequestContext {
   }
 
   /**
-   * Records that the request has duplicate entries and that the response repeats the result for
-   * each. The response size is then limited in proportion to the request size, because encoding the
-   * response occupies a coordinator or log thread.
+   * Records that the request has duplicate entries, each of which gets its own copy of the result
+   * in the response. The response size is then limited in proportion to the request size. Otherwise
+   * a small request could keep a coordinator or log thread busy encoding a huge response.
    */
   public void onRepeatedResults() {
     repeatsResults = true;
   }
 
-  /** Returns the response size limit that {@link #onRepeatedResults} imposes. */
+  /**
+   * Returns the maximum size of a response that repeats results for duplicate request entries, or
+   * {@code Integer.MAX_VALUE} unless {@link #onRepeatedResults} was called.
+   */
   int maxBytesWithRepeats() {
     return repeatsResults
         ? (int)

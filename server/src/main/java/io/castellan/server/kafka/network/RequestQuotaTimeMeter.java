@@ -6,9 +6,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the event loop time that a connection uses for the {@code request_percentage} quota,
- * from the first request of a socket read until the data of that read has been written. Active only
- * if a request quota is configured. Owned by the connection's event loop.
+ * Measures the event loop time that a connection uses, for the {@code request_percentage} quota.
+ * Timing starts with the first request of a socket read and ends once the data received in that
+ * read has been written. Active only if a request quota is configured. Owned by the connection's
+ * event loop.
  */
 final class RequestQuotaTimeMeter {
   private static final double NANOS_PER_PERCENT = TimeUnit.SECONDS.toNanos(1) / 100.0;
@@ -22,7 +23,10 @@ final class RequestQuotaTimeMeter {
     this.quotas = quotas;
   }
 
-  /** Starts measuring when the first request of a read arrives. */
+  /**
+   * Starts timing request handling for the request quota, when the first request of a socket read
+   * arrives.
+   */
   void begin() {
     if (!measuring && quotas.hasQuota(ClientQuotaType.REQUEST_PERCENTAGE)) {
       measuring = true;
@@ -30,14 +34,20 @@ final class RequestQuotaTimeMeter {
     }
   }
 
-  /** Remembers the request whose client is charged for the time. */
+  /**
+   * Remembers the latest request of the socket read. The handling time of the whole read is charged
+   * to this request's client.
+   */
   void onRequest(RequestContext context) {
     if (measuring) {
       lastRequest = context;
     }
   }
 
-  /** Stops measuring at the end of the read and records the time against the quota. */
+  /**
+   * Stops timing when the socket read ends, and charges the elapsed time to the client's request
+   * quota.
+   */
   void end() {
     if (measuring) {
       measuring = false;

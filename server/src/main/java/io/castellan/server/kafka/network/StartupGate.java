@@ -10,7 +10,7 @@ public final class StartupGate {
   private final ConcurrentLinkedQueue<Runnable> waiting = new ConcurrentLinkedQueue<>();
   private volatile boolean open;
 
-  /** Returns a gate that is already open. */
+  /** Returns a startup gate that lets client requests through from the start. */
   static StartupGate alreadyOpen() {
     StartupGate gate = new StartupGate();
     gate.open();
@@ -27,11 +27,13 @@ public final class StartupGate {
     runAll();
   }
 
-  /** Runs a task when the gate opens, or immediately if it is open. */
+  /** Runs a task once the broker starts serving clients, or immediately if it already has. */
   void whenOpen(Runnable task) {
     waiting.add(task);
     if (open) {
-      runAll(); // The gate may have opened after the caller checked it.
+      // The broker may have started serving clients since the caller checked, in which case nothing
+      // else would run the task.
+      runAll();
     }
   }
 

@@ -9,8 +9,8 @@ public interface DelayedFetchPartitionView {
   Lane lane();
 
   /**
-   * Returns true if the calling thread may run short tasks of the lane itself, because they will
-   * not block. Thread-safe.
+   * Returns true if the partition's short tasks will not block, so that the caller may run them on
+   * its own thread instead of the lane's. Thread-safe.
    */
   boolean canRunInline();
 

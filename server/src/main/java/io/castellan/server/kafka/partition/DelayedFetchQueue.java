@@ -5,9 +5,9 @@ import java.util.ArrayList;
 /**
  * The delayed fetches that wait for new data on one partition. Owned by the partition's lane.
  *
- * <p>A multi-partition fetch that one partition wakes stays, completed, in the queues of the
- * others, because removing it would cost one task per partition. Instead, a queue purges completed
- * fetches whenever it has doubled in size since the last purge.
+ * <p>When one partition completes a multi-partition fetch, the fetch is not removed from the queues
+ * of its other partitions, because that would cost one task per partition. Instead, a queue purges
+ * completed fetches whenever it has doubled in size since the last purge.
  */
 final class DelayedFetchQueue {
   private static final int MIN_PURGE_THRESHOLD = 16;
@@ -23,7 +23,11 @@ final class DelayedFetchQueue {
     return parkedFollowers;
   }
 
-  /** Adds a delayed fetch with its entry for this partition. */
+  /**
+   * Adds a delayed fetch.
+   *
+   * @param watch the state of this partition before the fetch read it
+   */
   void add(DelayedFetchTrigger fetch, DelayedFetchTrigger.Watch watch) {
     if (entries.size() >= purgeThreshold) {
       purgeCompleted();

@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
  * Wakes a delayed fetch, which found fewer than its minimum bytes, when its partitions have enough
  * new data. Thread-safe.
  *
- * <p>It is registered on the lane of each partition. After an append, that lane sums the published
- * byte counters of the fetch's partitions and wakes the fetch if the minimum is reached. Only the
- * first wake-up counts, including the timeout. The byte count is an estimate, so the woken fetch
+ * <p>The trigger is registered on the lane of each partition. After an append, that lane sums the
+ * new bytes of all the fetch's partitions and wakes the fetch if the minimum is reached. The fetch
+ * is woken only once, by data or by its timeout. The byte count is an estimate, so the woken fetch
  * reads again and may wait again.
  *
- * <p>Registration must not miss an append that happens between the event loop's read and the
- * registration. Each watch therefore carries the counter from <em>before</em> the read, and the
- * lane compares it again when it registers the fetch.
+ * <p>An append between the event loop's read and the registration must not be missed. Each
+ * partition's byte counter is therefore saved <em>before</em> the read, and the lane checks it for
+ * growth when it registers the fetch.
  */
 public final class DelayedFetchTrigger {
 
@@ -32,7 +32,7 @@ public final class DelayedFetchTrigger {
    * @param lastStableOffset the last stable offset before the read for a read_committed consumer,
    *     otherwise -1
    * @param hadUnstableRecords whether there were records between the last stable offset and the
-   *     high watermark, which a small marker can make readable
+   *     high watermark; if so, appending just a transaction marker can make many bytes readable
    */
   public record Watch(
       DelayedFetchPartitionView partition,
@@ -50,9 +50,9 @@ public final class DelayedFetchTrigger {
       if (partition.lastStableOffset() == lastStableOffset) {
         return 0;
       }
-      // The last stable offset has advanced, so a transaction has completed. Its records may have
-      // been counted before the fetch's read, so if there were unstable records, assume that enough
-      // bytes are now readable.
+      // The last stable offset has advanced, so a transaction has completed. The byte counter does
+      // not show records that were already below the high watermark and have only now become
+      // stable. If there were any, assume that enough bytes are readable.
       return hadUnstableRecords ? Integer.MAX_VALUE : grownBytes;
     }
   }
@@ -128,8 +128,9 @@ public final class DelayedFetchTrigger {
   }
 
   /**
-   * Wakes the fetch if new data on this partition, alone or with the others, reaches the minimum.
-   * Most fetches need only one byte and never check the other partitions.
+   * Wakes the fetch if its partitions now have enough new bytes to satisfy {@code fetch.min.bytes}.
+   * The partition that changed is checked first, because most fetches need only one byte and the
+   * other partitions can then be skipped.
    */
   void onProgress(Watch watch) {
     long progress = watch.newBytes();

@@ -61,8 +61,8 @@ final class DelayedProduceQueue {
   }
 
   /**
-   * Keeps one timer for the earliest deadline. Most appends complete long before it, so the timer
-   * is not cancelled and may fire with nothing to expire.
+   * Keeps a single timer for the earliest deadline of the delayed appends. The timer is not
+   * cancelled when an append completes, so it usually fires with nothing to expire.
    */
   private void scheduleTimeout(long deadlineMs) {
     if (deadlineMs >= timerDeadlineMs) {

@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks deleted logs that are still listed in their directory's checkpoint files, which {@link
- * LogDirCheckpointWriter} writes. After a crash, a new log with the same name would inherit their
- * offsets and lose its first records, so StopReplica completes only once the checkpoints are
- * rewritten.
+ * LogDirCheckpointWriter} writes. After a crash, a new log with the same name would inherit the
+ * deleted log's offsets and lose its first records. StopReplica therefore completes only once the
+ * checkpoints are rewritten.
  *
- * <p>On a full disk that is impossible until the log's files are removed after {@code
- * file.delete.delay.ms}, and all other controller requests to this broker would wait. In that case
- * the deletion completes at once, and creating a log with that name fails until the checkpoints are
- * written. Thread-safe.
+ * <p>On a full disk, the checkpoints cannot be rewritten until the log's files are removed after
+ * {@code file.delete.delay.ms}. Waiting that long would block all other controller requests to this
+ * broker. In that case StopReplica completes at once, and creating a log with the same name fails
+ * until the checkpoints are written. Thread-safe.
  */
 final class DeletedLogCheckpointEntryTracker {
   private static final class PendingDeletion {
@@ -57,8 +57,9 @@ final class DeletedLogCheckpointEntryTracker {
   void onDiskFull(LogDirectory directory, StorageException cause) {
     for (PendingDeletion deleted : pending.values()) {
       if (deleted.directory == directory) {
-        // Record the disk-full error before completing the StopReplica result, because the topic
-        // may be recreated right afterwards and that must fail.
+        // Record the disk-full error before completing StopReplica. The topic may be recreated
+        // right afterwards, and creating its log must fail while the checkpoints still list the old
+        // one.
         deleted.diskFullError = cause;
         deleted.result.complete(ErrorCode.NONE);
       }

@@ -12,9 +12,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks whether a log directory's disk is full. A full disk is not a failed disk: the logs stay
- * readable and consistent, and retention keeps freeing space. While it is full, appends are
- * rejected at once; every second, if there is free space, they are let through again to test the
- * disk. Apache Kafka instead takes the directory offline, and exits if it was the last one.
+ * readable and consistent, and retention keeps freeing space. While the disk is full, appends are
+ * rejected at once. Free space is checked every second, and appends are tried again when there is
+ * some. Apache Kafka instead takes the directory offline, and exits if it was the last one.
  *
  * <p>Thread-safe.
  */
@@ -24,7 +24,7 @@ final class DiskSpaceMonitor {
   /** The interval between checks for free space. */
   private static final long RETRY_MS = 1000;
 
-  /** Appends are not retried with less free space than this. */
+  /** The free space that a full disk must have again before appends are retried. */
   private static final long MIN_FREE_BYTES = 1 << 20;
 
   private static final long DESCRIPTOR_LOG_INTERVAL_MS = 30_000;
@@ -80,7 +80,7 @@ final class DiskSpaceMonitor {
   /**
    * Returns true if the disk is considered full, so that an append should be rejected without
    * trying it. Once a retry is due and the disk has free space, this returns false for every
-   * caller, not just the first. A single trial would not work, because a follower calls this both
+   * caller. Letting only one caller through might never lead to a write: a follower calls this both
    * before it fetches and when records arrive, and a caught-up follower writes nothing.
    */
   boolean isFull(Clock clock) {

@@ -82,9 +82,10 @@ final class FollowerPartitionReplicator implements FollowerTruncationLogView {
   /**
    * Passes the partition's next action to the replica fetcher. After a truncation, the checkpoint
    * files are rewritten first, as in Apache Kafka. Otherwise crash recovery would treat the newly
-   * fetched records as already flushed, skip them and miss the start of their leader epoch. If the
-   * disk is too full to write the checkpoints, the fetcher is told to back off, because its other
-   * partitions are waiting for this callback.
+   * fetched records as already flushed, skip them and miss the start of their leader epoch.
+   *
+   * <p>If the disk is too full to write the checkpoints, the action is to back off. Waiting for
+   * space would also stall the fetcher's other partitions.
    */
   void reportNextAction(ReplicaFetcherAction next, Consumer<ReplicaFetcherAction> callback) {
     if (checkpointsStale) {
@@ -167,8 +168,8 @@ final class FollowerPartitionReplicator implements FollowerTruncationLogView {
     }
     leaderHighWatermark = highWatermark;
     if (highWatermark > highWatermark()) {
-      // Never lower the high watermark: a new leader may report an older one than readers here have
-      // already seen.
+      // Never lower the high watermark. A new leader may report a lower one than consumers of this
+      // replica have already seen.
       log().updateHighWatermark(highWatermark);
     }
     long newLogStartOffset = Math.min(leaderLogStartOffset, highWatermark());

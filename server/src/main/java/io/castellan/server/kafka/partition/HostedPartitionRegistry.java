@@ -38,7 +38,10 @@ public final class HostedPartitionRegistry {
     return find(topicPartition.topic(), topicPartition.partition());
   }
 
-  /** Returns the name of a topic id, or null if this broker hosts none of its partitions. */
+  /**
+   * Returns the name of the topic with this id, or null if this broker hosts none of its
+   * partitions.
+   */
   public @Nullable String topicName(Uuid topicId) {
     return topicNames.get(topicId);
   }

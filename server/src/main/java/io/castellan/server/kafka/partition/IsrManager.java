@@ -114,8 +114,8 @@ final class IsrManager {
   }
 
   /**
-   * Records that a follower whose fetches have been skipping this unchanged partition was caught up
-   * at the time of its last fetch.
+   * Records that a follower was caught up at the time of its last Fetch request. The leader skipped
+   * this partition in that request, because the partition had not changed.
    */
   void onParkedFollowerCaughtUp(int follower, long lastFetchMs) {
     tracker.onCaughtUpWhileParked(follower, lastFetchMs);

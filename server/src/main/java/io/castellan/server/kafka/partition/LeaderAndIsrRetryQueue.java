@@ -25,11 +25,12 @@ final class LeaderAndIsrRetryQueue {
   }
 
   /**
-   * Queues a partition state for a retry.
+   * Queues a LeaderAndIsr partition state to be applied again later.
    *
    * @param retry applies the state or queues it again, and returns true if the log is now available
    * @param onRecovered runs after a retry round in which any state was applied
-   * @return false if this is a repeated failure of a queued state
+   * @return true for the state's first failure, false if it is being queued again after a failed
+   *     retry
    */
   boolean add(
       LeaderAndIsrState partitionState, Predicate<LeaderAndIsrState> retry, Runnable onRecovered) {
@@ -42,7 +43,10 @@ final class LeaderAndIsrRetryQueue {
     return !retrying;
   }
 
-  /** Drops a partition's queued state, because a newer request supersedes it. */
+  /**
+   * Drops the LeaderAndIsr state that is queued for a retry for this partition, because a newer
+   * request supersedes it.
+   */
   void remove(TopicPartition topicPartition) {
     lane.assertOwner();
     pending.remove(topicPartition);

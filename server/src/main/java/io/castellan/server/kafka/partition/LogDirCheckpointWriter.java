@@ -58,8 +58,9 @@ final class LogDirCheckpointWriter {
     lane.execute(
         () -> {
           pendingRequestsFor(directory).add(new RefreshRequest(onWritten, onDiskFull));
-          // All refresh requests that arrive during a checkpoint write are served by the next
-          // write, so deleting a topic with a thousand partitions takes only one or two writes.
+          // All requests to rewrite the checkpoints that arrive during one write are served by the
+          // next write, so deleting a topic with a thousand partitions takes only one or two
+          // writes.
           if (refreshing.add(directory)) {
             refreshNow(directory);
           }
@@ -200,8 +201,9 @@ final class LogDirCheckpointWriter {
   }
 
   /**
-   * Collects the log offsets from every storage lane. Runs on this lane, so collections complete in
-   * the order in which they started and a checkpoint is never overwritten with older offsets.
+   * Collects the log offsets from every storage lane. Runs on the checkpoint lane, so collections
+   * complete in the order in which they started and a checkpoint is never overwritten with older
+   * offsets.
    */
   private void collectOffsets(
       LogDirectory directory, Consumer<Set<LogCheckpointOffsets>> onCollected) {

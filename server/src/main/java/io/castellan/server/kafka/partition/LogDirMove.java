@@ -23,7 +23,10 @@ public final class LogDirMove {
   private volatile boolean cancelled;
   private volatile @Nullable PartitionLog future;
 
-  /** The source log's truncation count when the future log was last known to match it. */
+  /**
+   * How many times the source log had been truncated when the future log was last checked against
+   * it for divergence.
+   */
   private int sourceTruncationCount;
 
   /**

@@ -51,8 +51,8 @@ public final class LogDirectories implements AutoCloseable {
   private final Map<TopicPartition, FutureLogLocation> futureLogs = new ConcurrentHashMap<>();
 
   /**
-   * For each partition that has diverging logs in two log directories, the directory of the second
-   * log. Neither log can be deleted safely.
+   * Maps each partition that has two diverging logs in different log directories to the directory
+   * of the second log. Neither log can be deleted safely.
    */
   private final Map<TopicPartition, LogDirectory> conflictingLogs = new ConcurrentHashMap<>();
 
@@ -178,7 +178,10 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** Deletes the unopened log of a partition, or both logs if it has two. */
+  /**
+   * Deletes a partition's log that is on disk but has not been opened. If the partition has logs in
+   * two log directories, deletes both.
+   */
   void deleteUnopened(TopicPartition partition, FileDeletionQueue deletions, long dueMs) {
     for (LogDirectory directory :
         new LogDirectory[] {locations.get(partition), conflictingLogs.remove(partition)}) {
@@ -313,8 +316,9 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Clears the possible-data-loss flag once the controller has acted on it. Any replica in the ISR
-   * from now on has caught up, so reporting the loss again would wrongly remove it.
+   * Clears the possible-data-loss flag once the controller has acted on it. From then on, this
+   * broker's replicas rejoin an ISR only after catching up, so reporting the loss again would
+   * wrongly remove them.
    *
    * @return true if the flag was set
    */

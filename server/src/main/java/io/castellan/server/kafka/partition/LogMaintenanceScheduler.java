@@ -66,14 +66,14 @@ public final class LogMaintenanceScheduler {
   private static final long FILE_CHECK_MS = 1000;
 
   /**
-   * The number of active segments per lane that each once-a-second check for externally deleted
-   * files covers. The remaining segments are checked at the checkpoint interval.
+   * The maximum number of active segments per lane that are checked each second for external
+   * deletion. The remaining segments are checked at the checkpoint interval.
    */
   private static final int FILES_PER_CHECK = 256;
 
   /**
-   * The delay before a failed CRC check is retried. The log's recovery point cannot advance until
-   * it completes.
+   * The delay before retrying a segment CRC check that could not be completed. The log's recovery
+   * point cannot advance until the check completes.
    */
   private static final long VERIFY_RETRY_MS = 30_000;
 
@@ -180,8 +180,8 @@ public final class LogMaintenanceScheduler {
    * the broker's default retention may be shorter than the topic's.
    */
   static void applyRetention(Partition partition) {
-    // Check for and restore deleted files in a separate step. That can fail on a full disk, and the
-    // failure must not keep retention from freeing space.
+    // Restore externally deleted files in a separate step from retention. Restoring can fail on a
+    // full disk, and that failure must not keep retention from freeing space.
     partition.runMaintenance(PartitionLog::checkOpenFiles);
     partition.runMaintenance(
         log -> {
@@ -223,7 +223,8 @@ public final class LogMaintenanceScheduler {
   }
 
   /**
-   * Runs the deferred CRC checks of a storage lane's logs, one log at a time. Runs on that lane.
+   * Verifies the segment CRCs whose check was deferred during log recovery, for one log of a
+   * storage lane at a time. Runs on that lane.
    */
   private void verifyNext(StorageLane owner, Iterator<StorageLane.HostedPartition> pending) {
     while (pending.hasNext()) {
@@ -236,7 +237,8 @@ public final class LogMaintenanceScheduler {
   }
 
   /**
-   * Runs a log's deferred CRC check in chunks, so that the flush lane can do other work in between.
+   * Verifies the segment CRCs whose check was deferred during log recovery. Works in chunks, so
+   * that the flush lane can do other work in between.
    */
   private void verify(StorageLane.HostedPartition entry, Runnable next) {
     Partition partition = entry.partition();
@@ -354,8 +356,8 @@ public final class LogMaintenanceScheduler {
               });
     }
     if (pending.hasNext()) {
-      // Schedule the next batch with a delay, because the lane writes buffered appends only when
-      // its task queue is empty.
+      // Schedule the remaining logs with a delay so that the lane's task queue can become empty.
+      // Only then does the lane write its buffered appends.
       lane.schedule(1, () -> writeSomeRecoveryMarks(lane, pending));
     }
   }

@@ -15,14 +15,14 @@ import java.util.concurrent.ConcurrentHashMap;
  * replica became leader, the followers would truncate their logs.
  *
  * <p>If a log directory was offline at startup, the missing log may be there. As in Apache Kafka,
- * no log is created then, not even for a follower, because the partition would have two once the
- * disk is back.
+ * no log is created then, not even for a follower, because the partition would have two logs once
+ * the disk is back.
  *
- * <p>If a disk was replaced, Apache Kafka would lead with an empty log. Castellan does not serve
- * the partition until another replica leads it, and only then creates the log as a follower; a log
- * created earlier would later be mistaken for the original. A marker file lists the affected
- * partitions across restarts. Only those are blocked, because after a controller failover a new
- * partition's first LeaderAndIsr request may lack the isNew flag.
+ * <p>If a disk was replaced, Apache Kafka would lead with an empty log. Castellan waits until
+ * another replica leads the partition, and only then creates the log as a follower. An empty log
+ * created earlier could later be mistaken for the original. A marker file lists the partitions that
+ * may have been on the old disk, and only those are blocked. The isNew flag of LeaderAndIsr cannot
+ * identify them, because a new partition may lack the flag after a controller failover.
  */
 final class LostLogRecreationGuard {
   private static final String MARKER_FILE = ".castellan_new_disk";
@@ -38,8 +38,8 @@ final class LostLogRecreationGuard {
   }
 
   /**
-   * Records the partitions whose logs may be lost, because the directory is new or their
-   * directories are missing from it.
+   * Lists in the marker file the partitions whose logs may be lost, because the log directory is
+   * new or their partition directories are missing.
    */
   static void recordPossiblyLost(LogDirectory directory, Collection<TopicPartition> assigned) {
     CheckpointFile file = new CheckpointFile(directory.path().resolve(MARKER_FILE));
@@ -52,8 +52,8 @@ final class LostLogRecreationGuard {
   }
 
   /**
-   * Returns true if the marker file lists the partition. A corrupt file counts as listing every
-   * partition.
+   * Returns true if the marker file of possibly lost logs lists the partition. A corrupt file
+   * counts as listing every partition.
    */
   private boolean isListed(Path marker, TopicPartition partition) {
     if (!Files.exists(marker)) {

@@ -13,8 +13,8 @@ public interface ParkedFollower {
   long lastFetchMs();
 
   /**
-   * Notifies the follower that the partition has changed. Runs on the partition's lane, any number
-   * of times with false and then at most once with true.
+   * Notifies the follower that the partition has changed. Runs on the partition's lane. It may be
+   * called many times with {@code hasRecords} false, but a call with true is the last.
    *
    * @param hasRecords true if there may be records or an error, so that a delayed fetch must
    *     complete; false if only the high watermark or log start offset moved

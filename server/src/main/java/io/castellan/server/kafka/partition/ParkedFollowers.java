@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caught-up followers that are parked on one partition, meaning that their fetches skip it
- * until it changes. Each is stored with the log snapshot that it last saw, and there is at most one
- * entry per broker. Owned by the partition's lane.
+ * The caught-up followers of one partition that are "parked": the leader skips the partition in
+ * their Fetch requests until it changes. Each follower is stored with the log snapshot that it last
+ * saw, and there is at most one entry per broker. Owned by the partition's lane.
  */
 final class ParkedFollowers {
   private record Entry(ParkedFollower follower, LogView seenView) {}
@@ -43,7 +43,7 @@ final class ParkedFollowers {
   }
 
   /**
-   * Wakes the waiting followers that have not yet seen this snapshot of the log.
+   * Wakes the waiting followers for which the log has changed since they last read it.
    *
    * @param isrManager receives the last caught-up time of each follower that stops waiting; may be
    *     null

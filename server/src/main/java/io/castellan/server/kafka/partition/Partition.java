@@ -179,7 +179,7 @@ public final class Partition {
     move = started;
   }
 
-  /** Records that a move has completed or been abandoned. */
+  /** Records that the log's move to another log directory has completed or been abandoned. */
   public void onMoveEnded(LogDirMove ended) {
     lane.assertOwner();
     if (move == ended) {
@@ -453,9 +453,9 @@ public final class Partition {
   }
 
   /**
-   * After a retriable storage failure, returns the buffered appends that were rolled back and
-   * acknowledges those that were written. A segment roll writes the buffered appends before it
-   * creates the next segment, so some may be in the log already. Rejecting those would cause
+   * Sorts out the buffered appends after a retriable storage failure: acknowledges those that
+   * reached the log, and returns the rest. Some may have reached the log because a segment roll
+   * writes the buffered appends before it creates the next segment. Rejecting those would cause
    * duplicates when the producer retries.
    */
   private List<StagedPartitionAppends.Entry> takeUnwrittenAppends() {
@@ -465,8 +465,8 @@ public final class Partition {
   }
 
   /**
-   * Returns true if an append will not block on an fsync or a slow disk, so the calling thread may
-   * run the lane itself. Thread-safe.
+   * Returns true if an append will not block on an fsync or a slow disk. The caller may then run
+   * the append on its own thread instead of the lane's. Thread-safe.
    */
   boolean canAppendWithoutBlocking() {
     TopicConfig current = config;
@@ -674,8 +674,8 @@ public final class Partition {
     if (isOffline() || partitionLog.isClosed()) {
       return;
     }
-    // Write the buffered appends first. If the maintenance task wrote them and failed, the waiting
-    // producers would not receive the error.
+    // Write the buffered appends first. Otherwise the maintenance task might write them as a side
+    // effect, and if that write failed, the waiting producers would not receive the error.
     commitAppends();
     try {
       work.accept(partitionLog);

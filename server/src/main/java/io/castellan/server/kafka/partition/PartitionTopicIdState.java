@@ -27,12 +27,15 @@ final class PartitionTopicIdState {
     id = topicId;
   }
 
-  /** Registers a write that must complete before the first append. */
+  /** Registers a write of {@code partition.metadata} that must complete before the first append. */
   void setPendingWrite(PendingTopicIdWrite pending) {
     pendingWrite.set(pending);
   }
 
-  /** Returns true if no write is pending, so an append need not wait. */
+  /**
+   * Returns true if no write of {@code partition.metadata} is pending, so an append need not wait
+   * for one.
+   */
   boolean isOnDisk() {
     return pendingWrite.get() == null;
   }

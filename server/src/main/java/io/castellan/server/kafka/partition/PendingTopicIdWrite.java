@@ -11,10 +11,11 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A pending write of {@code partition.metadata} (KIP-516). The write needs two fsyncs, too slow for
- * a lane that creates thousands of logs. It therefore runs off the lane shortly after the log is
- * created, and at the latest before the first append. A crash before then leaves an empty log
- * without the file, which adopts the next topic id, as in Apache Kafka.
+ * A pending write of {@code partition.metadata} (KIP-516). The write needs two fsyncs, which is too
+ * slow for a lane that creates thousands of logs. It therefore runs on another thread shortly after
+ * the log is created, and at the latest before the first append. A crash before then leaves an
+ * empty log without the file. As in Apache Kafka, such a log takes the topic id from the next
+ * LeaderAndIsr request.
  *
  * <p>Thread-safe.
  */

@@ -126,8 +126,9 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   /**
-   * Resolves a pending data loss if the new partition state allows it. Returns false if the replica
-   * must stay offline until it is removed from the ISR.
+   * Prepares a replica that has lost records for the role in a LeaderAndIsr request. Returns false
+   * if the replica shares the ISR with others, in which case it must stay offline until it is
+   * removed from the ISR.
    */
   boolean prepareForRole(LeaderAndIsrState partitionState) {
     if (!isPending()) {

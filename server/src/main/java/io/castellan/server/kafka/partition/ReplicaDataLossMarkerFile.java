@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The {@code castellan.lost} file in a partition's directory, which holds the first offset that the
  * replica has lost and not fetched again. A repaired log looks intact, so without this file a
- * restart would leave a replica with a gap in the ISR.
+ * replica with missing records would stay in the ISR after a restart.
  *
  * <p>A stale file only causes an unnecessary fetch from the leader.
  */
@@ -41,8 +41,8 @@ final class ReplicaDataLossMarkerFile {
   }
 
   /**
-   * Writes the first lost offset. A failure is only logged, because on a full disk the repair that
-   * follows may be what frees space.
+   * Writes the first lost offset to the data loss marker file. A failure is only logged, because
+   * the log repair that follows must still run: on a full disk, it may free space.
    */
   static void write(Path directory, long fromOffset) {
     try {

@@ -17,8 +17,8 @@ public interface ReplicaFetcherService {
   void addPartition(ReplicaFetcherPartitionHandle follower);
 
   /**
-   * Reports that {@link ReplicaFetcherPartitionHandle#isCurrent} has turned false for a partition
-   * that followed this leader.
+   * Notifies the fetchers that a partition no longer follows this leader in the same epoch, so that
+   * {@link ReplicaFetcherPartitionHandle#isCurrent} now returns false.
    */
   void onPartitionRemoved(TopicPartition partition, int leader);
 }

@@ -237,8 +237,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    */
   private boolean isAlreadyApplied(LeaderAndIsrState partitionState) {
     if (stopsInFlight.get() > 0) {
-      // A queued StopReplica request may still stop the partition, in which case this state has to
-      // be applied again.
+      // A queued StopReplica request may still stop the partition, so the LeaderAndIsr state must
+      // be applied even if it looks unchanged.
       return false;
     }
     HostedPartitionHandle served = registry.find(partitionState.topicPartition());
@@ -393,10 +393,10 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   /**
-   * Sets aside the log of an earlier topic with the same name by renaming it with the {@code
-   * -stray} suffix, as is needed after ZooKeeper loses its data. Refuses if this broker would then
-   * lead an existing partition with an empty log, because the topic id in ZooKeeper may be the
-   * wrong one (KAFKA-14190).
+   * Renames the log of an earlier topic with the same name to a {@code -stray} directory. Such logs
+   * remain after ZooKeeper loses its data. The log is not renamed if this broker would then lead an
+   * existing partition with an empty log, because the topic id in ZooKeeper may be the wrong one
+   * (KAFKA-14190).
    *
    * @return false if the log is kept and the partition cannot be served
    */

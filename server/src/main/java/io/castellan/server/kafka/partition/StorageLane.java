@@ -32,7 +32,10 @@ final class StorageLane {
   /** A partition with an open log, and the log directory that holds it. */
   record HostedPartition(LogDirectory directory, Partition partition) {}
 
-  /** A write that takes longer than this has blocked on disk, and the next one may too. */
+  /**
+   * The duration above which a write is assumed to have blocked on disk, in which case the next
+   * write may block too.
+   */
   private static final long SLOW_WRITE_NANOS = 20_000_000;
 
   private static final long SLOW_PERIOD_NANOS = 1_000_000_000;

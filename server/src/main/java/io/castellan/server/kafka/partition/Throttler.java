@@ -38,8 +38,8 @@ public final class Throttler {
   }
 
   /**
-   * Records bytes read or written. A few times per second, sleeps to make up for any excess, unless
-   * the throttler is stopped.
+   * Records bytes read or written. A few times per second, it checks the I/O rate and sleeps if the
+   * rate exceeds the limit. It never sleeps once the throttler is stopped.
    */
   public void maybeThrottle(int count) {
     bytes += count;

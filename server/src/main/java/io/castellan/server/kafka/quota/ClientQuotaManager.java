@@ -23,7 +23,7 @@ public final class ClientQuotaManager {
    * @param mutationWindowMs {@code controller.quota.window.size.seconds}
    */
   public record Config(int windows, long windowMs, int mutationWindows, long mutationWindowMs) {
-    /** Apache Kafka's defaults. */
+    /** The quota window config with Apache Kafka's default values. */
     public static final Config DEFAULT = new Config(11, 1000, 11, 1000);
   }
 
@@ -118,7 +118,7 @@ public final class ClientQuotaManager {
   }
 
   /**
-   * Sets the resolved addresses of the hosts that have quotas by name.
+   * Sets the results of the DNS lookups for quotas that are configured by host name.
    *
    * @param resolvedHosts the host names by address
    */
@@ -164,7 +164,7 @@ public final class ClientQuotaManager {
     return (int) throttleMs;
   }
 
-  /** Subtracts usage that was charged to a client's quota but did not take place. */
+  /** Refunds usage that was charged to a client's quota but did not take place. */
   public void unrecord(ClientQuotaType quotaType, String user, String client, double amount) {
     ResolvedQuota quota = snapshot.find(quotaType, user, client);
     if (quota != null) {

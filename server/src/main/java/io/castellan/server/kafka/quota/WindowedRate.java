@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class WindowedRate {
 
-  /** An upper bound on computed delays that fits in a long. */
+  /** The maximum throttle time in milliseconds, chosen so that the result always fits in a long. */
   static final double MAX_MS = 1e12;
 
-  /** The amounts per window. The last window started at {@code windowStartMs}. */
+  /** The usage recorded in each sample window. The last window started at {@code windowStartMs}. */
   private record Samples(long windowStartMs, double[] windows) {
     Samples advancedTo(long nowMs, long windowMs) {
       long elapsedWindows = (nowMs - windowStartMs) / windowMs;
@@ -69,7 +69,10 @@ public final class WindowedRate {
     return current.sum() * 1000.0 / elapsedMs(current, nowMs);
   }
 
-  /** Returns the idle time needed for the rate to fall to the given value. */
+  /**
+   * Returns how many milliseconds must pass without further usage for the measured rate to fall to
+   * {@code perSecond}.
+   */
   public long msUntilBelow(double perSecond, long nowMs) {
     Samples current = Objects.requireNonNull(samples.get()).advancedTo(nowMs, windowMs);
     double spanMs = elapsedMs(current, nowMs);

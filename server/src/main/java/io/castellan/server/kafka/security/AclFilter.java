@@ -21,7 +21,7 @@ public record AclFilter(
     @Nullable String host,
     byte operation,
     byte permission) {
-  /** The code that matches any value. */
+  /** The protocol code of {@code ANY}, which makes a filter field match every value. */
   public static final byte ANY = 1;
 
   /**

@@ -92,7 +92,9 @@ public enum KafkaAclOperation {
         || (requested == DESCRIBE_CONFIGS && IMPLIES_DESCRIBE_CONFIGS.contains(this));
   }
 
-  /** Returns whether denying this operation also denies the requested one. */
+  /**
+   * Returns whether a DENY ACL for this operation also applies to the {@code requested} operation.
+   */
   boolean denyImplies(KafkaAclOperation requested) {
     return this == ALL || this == requested;
   }

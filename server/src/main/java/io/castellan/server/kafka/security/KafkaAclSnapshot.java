@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * An immutable snapshot of all Kafka ACLs, which evaluates authorization requests.
  *
  * <p>The ACLs for a resource may be stored under its name, the wildcard, or any prefix of the name.
- * Instead of scanning all prefixed patterns, a lookup tries the name's prefixes of those lengths
- * that occur in the snapshot.
+ * To avoid scanning all prefixed patterns, the snapshot records which prefix lengths are in use,
+ * and looks up the resource name cut to each of those lengths.
  */
 public final class KafkaAclSnapshot {
   /** The snapshot without ACLs. */

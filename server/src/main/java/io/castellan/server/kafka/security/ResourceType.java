@@ -80,8 +80,9 @@ public enum ResourceType {
   }
 
   /**
-   * Returns the type with this znode name, or null. Ignores case and underscores, because change
-   * notifications use upper case with or without them.
+   * Returns the resource type with this znode name, or null. Ignores case and underscores, because
+   * ACL change notifications may spell a type as {@code TRANSACTIONAL_ID} or {@code
+   * TRANSACTIONALID}.
    */
   public static @Nullable ResourceType fromZnodeName(String znodeName) {
     String normalized = znodeName.replace("_", "").toLowerCase(Locale.ROOT);

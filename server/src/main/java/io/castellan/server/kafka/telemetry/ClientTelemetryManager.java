@@ -171,8 +171,8 @@ public final class ClientTelemetryManager {
   }
 
   /**
-   * Recomputes a client's subscription if the configured subscriptions have changed, and resets the
-   * check that rejects requests sent too early.
+   * Recomputes a client's subscription if the configured subscriptions have changed. The client's
+   * next request is then not rejected for arriving before the push interval has elapsed.
    */
   private void refresh(TelemetryClientState client, Uuid id, Map<String, String> attributes) {
     SubscriptionSet current = subscriptionSet;
@@ -252,7 +252,8 @@ public final class ClientTelemetryManager {
     if (client.terminated) {
       return ErrorCode.INVALID_REQUEST;
     }
-    // The first push is allowed at any time, because clients add jitter to it.
+    // The first push after GetTelemetrySubscriptions is never rejected as too early, because
+    // clients randomize its delay.
     boolean due =
         client.lastGetMs > client.lastPushMs || nowMs - client.lastPushMs >= client.intervalMs;
     if (!due && !terminating) {

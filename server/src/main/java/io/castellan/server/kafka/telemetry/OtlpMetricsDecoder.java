@@ -14,11 +14,14 @@ import java.util.TreeMap;
 final class OtlpMetricsDecoder {
   /** How a data point relates to earlier points of its series. */
   enum Kind {
-    /** Replaces the previous value. */
+    /** A gauge, whose data point replaces the previous value. */
     GAUGE,
-    /** Replaces the previous value and never decreases. */
+    /**
+     * A counter whose data point is the running total. It replaces the previous value and never
+     * decreases.
+     */
     CUMULATIVE_SUM,
-    /** Is added to the previous value. */
+    /** A counter whose data point is an increment that is added to the previous value. */
     DELTA_SUM
   }
 
@@ -95,8 +98,8 @@ final class OtlpMetricsDecoder {
   }
 
   /**
-   * Reads a sum in two passes, because its temporality is encoded after its data points and a
-   * single pass would have to buffer them.
+   * Reads an OTLP Sum metric in two passes. The field that says whether the sum is cumulative or a
+   * delta is encoded after the data points, so a single pass would have to buffer them.
    */
   private void readSum(String name, ProtobufReader sum) {
     ProtobufReader points = sum.duplicate();

@@ -67,7 +67,10 @@ final class TelemetryClientState {
   int intervalMs = ClientMetricsSubscription.DEFAULT_INTERVAL_MS;
   int subscriptionId;
 
-  /** The version of the subscriptions that this state was derived from. */
+  /**
+   * The version of the configured subscriptions from which this client's metrics and push interval
+   * were computed.
+   */
   int subscriptionsVersion = -1;
 
   long lastGetMs = NEVER;
@@ -79,8 +82,8 @@ final class TelemetryClientState {
   /**
    * Stores a data point.
    *
-   * @param maxBytes the limit on {@link #bytes}; a point that would start a new series is dropped
-   *     if the series would exceed it
+   * @param maxBytes the limit on {@link #bytes}; a point that starts a new time series is dropped
+   *     if adding the series would exceed this limit
    * @return false if the point is dropped
    */
   boolean store(String name, Map<String, String> labels, Kind kind, double value, long maxBytes) {
@@ -100,7 +103,7 @@ final class TelemetryClientState {
     return true;
   }
 
-  /** Drops the series that none of these prefixes selects. */
+  /** Drops the stored time series whose metric names match none of these subscription prefixes. */
   void retainSelected(Set<String> prefixes) {
     samples
         .keySet()

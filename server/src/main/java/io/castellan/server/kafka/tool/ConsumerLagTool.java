@@ -15,7 +15,10 @@ public final class ConsumerLagTool {
   private static final int EXIT_USAGE = 2;
   private static final String CLEAR_SCREEN = "\u001b[H\u001b[2J";
 
-  /** How long a single run retries transient errors, such as a coordinator that is loading. */
+  /**
+   * How long the command retries transient errors, such as a loading coordinator, when it runs
+   * without {@code --watch}.
+   */
   private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private static final int RETRY_MS = 200;

@@ -79,7 +79,7 @@ class ConnectionQuotasTest {
   }
 
   @Test
-  void delaysConnectionsThatExceedOneSecondOfCreationRate() {
+  void delaysNewConnectionsOnceBurstExceedsMaxConnectionCreationRate() {
     ConnectionQuotas quotas = newQuotas(NO_LIMIT, 10, Map.of(), null);
     ConnectionAcceptThrottle gate = quotas.newListenerGate("A", () -> {});
     clock.advanceMs(60_000);

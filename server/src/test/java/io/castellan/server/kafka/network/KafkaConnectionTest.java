@@ -110,7 +110,7 @@ class KafkaConnectionTest {
   }
 
   @Test
-  void respondsWithRebalanceInProgressAfterHalfCloseGracePeriod() {
+  void pendingJoinGroupFailsWithRebalanceInProgressAfterClientHalfClosesConnection() {
     startupGate.open();
     sendSyncGroup();
     send(

@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  * agree, and a decoded message must survive a round trip through Castellan's and Apache Kafka's
  * codecs.
  *
- * <p>The input is one byte that is odd for a response, then a request header, then the body.
+ * <p>The first input byte selects a request (even) or a response (odd). A request header and the
+ * message body follow.
  */
 class KafkaWireFuzzTest implements FuzzTarget {
   private static final int MAX_FRAME_BYTES = 1024;
@@ -163,7 +164,10 @@ class KafkaWireFuzzTest implements FuzzTarget {
     return true;
   }
 
-  /** Reads the input as a stream of frames that arrives in chunks. No chunk may leak. */
+  /**
+   * Feeds the input to the frame decoder in chunks of {@code chunkBytes}, and checks that no buffer
+   * is leaked.
+   */
   private static List<String> frames(byte[] stream, int chunkBytes) {
     EmbeddedChannel channel = new EmbeddedChannel(new KafkaFrameDecoder(MAX_FRAME_BYTES));
     UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false, true);

@@ -35,7 +35,7 @@ class LaneTaskBatcherTest {
   }
 
   @Test
-  void taskMarkedSlowRunsOnlyOnLanesOwnThread() {
+  void taskThatMayBlockNeverRunsOnCallingThread() {
     LaneTaskBatcher batcher = new LaneTaskBatcher();
     try (Lane lane = lane("lent")) {
       for (int round = 0; round < 200; round++) {
@@ -50,7 +50,7 @@ class LaneTaskBatcherTest {
   }
 
   @Test
-  void callerRunsTasksOfIdleLaneItselfUnlessOneIsMarkedSlow() {
+  void callingThreadRunsTasksOfIdleLaneOnlyIfNoneMayBlock() {
     LaneTaskBatcher batcher = new LaneTaskBatcher();
     AtomicReference<Thread> ranOn = new AtomicReference<>();
     try (Lane lane = lane("lent")) {

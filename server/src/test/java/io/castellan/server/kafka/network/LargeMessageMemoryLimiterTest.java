@@ -75,7 +75,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void requestLimitDefaultsScaleWithHeapAndInvalidSystemPropertyIsRejected() {
+  void requestLimitsScaleWithHeapUnlessOverriddenByValidSystemProperty() {
     assertEquals(262_144, limits.client().maxEntries());
     assertEquals(
         300_000, KafkaRequestResourceLimits.of(name -> null, 1024 * MIB).client().maxEntries());
@@ -95,13 +95,13 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void newPartitionLimitScalesWithSmallHeap() {
+  void maxPartitionsCreatedPerRequestIsLowerOnSmallHeap() {
     KafkaRequestResourceLimits small = KafkaRequestResourceLimits.of(name -> null, 128 * MIB);
     assertEquals(8192, small.maxNewPartitions());
   }
 
   @Test
-  void rejectionResponseCanBeEncodedForEveryApiVersionWithTopLevelErrorCode() throws Exception {
+  void invalidRequestResponseEncodesInEveryApiVersionWithTopLevelErrorCode() throws Exception {
     int encoded = 0;
     for (ApiKey api : ApiKey.values()) {
       Class<? extends Record> type =

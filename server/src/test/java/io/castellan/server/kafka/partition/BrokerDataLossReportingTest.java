@@ -149,7 +149,7 @@ class BrokerDataLossReportingTest {
    * Castellan uses to detect a host crash.
    */
   @Test
-  void crashOfApacheBrokerAfterCleanShutdownDoesNotFlagDataLoss() throws Exception {
+  void crashWhileApacheKafkaUsedLogDirectoryIsNotReportedAsDataLoss() throws Exception {
     assertPossibleDataLoss(false);
     new ReplicaManagerFixture(List.of(root), Map.of()).close();
     Files.delete(root.resolve(CLEAN_SHUTDOWN_FILE));
@@ -160,8 +160,8 @@ class BrokerDataLossReportingTest {
   }
 
   /**
-   * Twice starts a broker that has possible data loss and shuts it down cleanly, without reporting
-   * the loss to a controller.
+   * Starts and cleanly shuts down a broker two times, and asserts each time that its
+   * possible-data-loss flag is still set. No controller is notified of the loss.
    */
   private void restartTwiceWithoutController(List<TopicPartition> assigned) {
     for (int i = 0; i < 2; i++) {

@@ -19,7 +19,7 @@ class DelayedFetchTriggerTest {
   private boolean hadUnstableRecords;
 
   @Test
-  void sumsNewBytesAcrossPartitionsOnDifferentLanes() {
+  void wakesFetchWhenTotalNewBytesOfItsPartitionsReachMinBytes() {
     start(100, -1);
 
     first.append(60);
@@ -53,7 +53,7 @@ class DelayedFetchTriggerTest {
   }
 
   @Test
-  void transactionMarkerWakesFetchForEarlierRecords() {
+  void transactionMarkerWakesReadCommittedFetchByMakingEarlierRecordsReadable() {
     hadUnstableRecords = true;
     start(1000, 0);
     first.lastStableOffset = 500;

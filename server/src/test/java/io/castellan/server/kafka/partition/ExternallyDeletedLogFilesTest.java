@@ -75,7 +75,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void recordsAppendedToDeletedActiveSegmentSurviveCrashOnceFileIsRestored() throws Exception {
+  void externallyDeletedActiveSegmentIsRestoredSoItsRecordsSurviveCrash() throws Exception {
     ReplicaManagerFixture first = start();
     first.becomeLeader(PARTITION, 1);
     first.assertAppends(PARTITION, "a");
@@ -91,7 +91,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void offsetsAreNotReusedAfterUnopenedActiveSegmentIsDeleted() throws Exception {
+  void offsetsAreNotReusedWhenActiveSegmentFileIsDeletedBeforeBrokerOpensIt() throws Exception {
     fill();
     try (ReplicaManagerFixture broker = start()) {
       broker.becomeLeader(PARTITION, 2);
@@ -124,7 +124,8 @@ class ExternallyDeletedLogFilesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void dataLossMarkerSurvivesRestartUntilTruncation(boolean killed) throws Exception {
+  void replicaThatLostSegmentRefusesLeadershipAcrossRestartsUntilItTruncatesAsFollower(
+      boolean killed) throws Exception {
     fill();
     ReplicaManagerFixture first = start();
     first.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS);
@@ -240,7 +241,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void logWithDifferentTopicIdIsSetAsideOnlyIfTopicWasJustCreated() throws Exception {
+  void logWithDifferentTopicIdIsRenamedToStrayOnlyForNewTopic() throws Exception {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {
@@ -311,7 +312,7 @@ class ExternallyDeletedLogFilesTest {
     return new ReplicaManagerFixture(List.of(root), CONFIG);
   }
 
-  /** Creates a log with the segments "ab", "cd" and "e". */
+  /** Creates a log with the five records "a" to "e", two per segment. */
   private void fill() {
     try (ReplicaManagerFixture broker = start()) {
       broker.becomeLeader(PARTITION, 1);

@@ -116,8 +116,9 @@ class FollowerPartitionTest {
   }
 
   /**
-   * If num.replica.fetchers changes just as a new leader epoch starts, a fetcher can be given the
-   * partition for the old epoch after it was given the partition for the new epoch.
+   * A partition can be added to a fetcher twice and out of order, first with the new leader epoch
+   * and then with the old one. This happens if num.replica.fetchers changes just as the leader
+   * epoch does.
    */
   @Test
   void fetcherIgnoresPartitionAddedWithOlderLeaderEpoch() throws Exception {
@@ -165,7 +166,7 @@ class FollowerPartitionTest {
    * batch.
    */
   @Test
-  void followsLeaderWhoseLogStartsInsideBatch() throws Exception {
+  void replicatesFromLeaderWhoseLogStartOffsetIsInsideBatch() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers))) {
@@ -187,9 +188,10 @@ class FollowerPartitionTest {
   }
 
   /**
-   * A follower must checkpoint its lower recovery point after a truncation. Otherwise recovery
-   * would start above the truncation point and record too late a start offset for the new epoch. As
-   * leader, this replica would then let followers keep diverged records.
+   * After a truncation, a follower must checkpoint its lowered recovery point. Otherwise crash
+   * recovery would skip the first records appended after the truncation and give their leader epoch
+   * a start offset that is too high. If this replica later became leader, its followers would then
+   * keep diverged records.
    */
   @Test
   void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
@@ -248,8 +250,9 @@ class FollowerPartitionTest {
   }
 
   /**
-   * A fetcher waits for the callback of each of its partitions, so one partition that waited for
-   * disk space would stall those on other disks too.
+   * A replica fetcher sends its next request only after all its partitions have processed the last
+   * response. A partition that blocked on a full disk would therefore also stall the partitions on
+   * other disks.
    */
   @Test
   void backsOffInsteadOfBlockingFetcherOnFullDisk() throws Exception {

@@ -128,8 +128,9 @@ class LeaderPartitionTest {
   }
 
   /**
-   * A follower rejoins the ISR only by fetching the partition. Once it is removed from the ISR, its
-   * fetches must therefore stop skipping the idle partition.
+   * The leader skips an idle partition in the Fetch requests of a caught-up follower. It must stop
+   * doing so once the follower is removed from the ISR, because only a fetch of the partition lets
+   * the follower rejoin.
    */
   @Test
   void isrShrinkWakesFollowerWaitingOnIdlePartition() throws Exception {
@@ -149,8 +150,8 @@ class LeaderPartitionTest {
 
     shrink.callback().accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF), false, 1));
     ReplicaManagerFixture.await(() -> woken.get() == 1);
-    // A follower outside the ISR may not wait on the idle partition, so it is woken again
-    // immediately.
+    // A follower outside the ISR must keep fetching to rejoin it, so the leader wakes it
+    // immediately when it tries to wait for new data.
     park(8, woken);
     assertEquals(2, woken.get());
   }
@@ -227,11 +228,11 @@ class LeaderPartitionTest {
   }
 
   /**
-   * An ERROR line would prompt the operator to force a leader election, which would lose the
-   * records of the replica that is still in the ISR.
+   * A missing log is only a warning while another ISR member can lead. An ERROR line would prompt
+   * the operator to force a leader election, which would lose that member's records.
    */
   @Test
-  void missingLogIsOnlyAWarningWhileAnotherIsrMemberCanLead() {
+  void missingLogIsLoggedAsErrorOnlyIfNoOtherIsrMemberCanLead() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     Logger logger = (Logger) LoggerFactory.getLogger(ReplicaManager.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -249,7 +250,7 @@ class LeaderPartitionTest {
   }
 
   @Test
-  void replicaOnReplacedDiskMayLeadAfterFollowing() {
+  void replicaOnReplacedDiskMayBecomeLeaderAfterItHasBeenFollower() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     List<Integer> both = List.of(SELF, 8);
     assertEquals(ErrorCode.NONE, broker.applyLeaderAndIsr(ORDERS, 8, 4, List.of(8), both));

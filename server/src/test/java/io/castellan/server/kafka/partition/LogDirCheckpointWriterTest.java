@@ -116,7 +116,8 @@ class LogDirCheckpointWriterTest {
           ReplicaManagerFixture.await(
               broker.replicaManager.stopReplica(PARTITION, TOPIC_DELETED_EPOCH, true)));
       assertTrue(checkpointContains(root, "log-start-offset-checkpoint", "one 0 3"));
-      // After a crash, the stale log start offset would delete the new log's first records.
+      // Recreating the topic must fail while the checkpoint still lists the deleted log. After a
+      // crash, that log's start offset would delete the new log's first records.
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 1));
       disk.heal();
       ReplicaManagerFixture.await(() -> broker.replicaManager.registry().find(PARTITION) != null);

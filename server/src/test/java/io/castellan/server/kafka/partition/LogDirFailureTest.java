@@ -127,7 +127,7 @@ class LogDirFailureTest {
   }
 
   @Test
-  void bufferedAppendFailsWhenMaintenanceTaskWritesItToFullDisk() throws Exception {
+  void producerGetsStorageErrorWhenBufferedAppendHitsFullDiskDuringRetention() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
@@ -206,7 +206,7 @@ class LogDirFailureTest {
    * make the other replicas truncate their logs.
    */
   @Test
-  void doesNotRecreateLogWhileDirectoryIsOfflineSinceStartup() throws Exception {
+  void doesNotRecreateMissingLogIfLogDirectoryWasOfflineAtStartup() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
     Path lost;
@@ -235,7 +235,10 @@ class LogDirFailureTest {
     }
   }
 
-  /** A segment roll writes the buffered appends and then fails to create the next segment. */
+  /**
+   * In this test, a segment roll writes the buffered appends and then fails to create the next
+   * segment because the disk is full.
+   */
   @Test
   void acknowledgesAppendsWrittenBeforeRollHitsFullDisk() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);

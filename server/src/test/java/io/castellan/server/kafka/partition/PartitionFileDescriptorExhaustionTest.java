@@ -65,7 +65,7 @@ class PartitionFileDescriptorExhaustionTest {
   }
 
   @Test
-  void truncationCompletesOnceDescriptorsAreAvailable() throws Exception {
+  void truncationThatRanOutOfFileDescriptorsCompletesOnceTheyAreAvailable() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(disk.root()), CONFIG)) {
       broker.becomeLeader(PARTITION, 1);

@@ -187,8 +187,8 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   /**
-   * Waits, the given number of times, until the lane that moves logs between directories has run
-   * its queued tasks.
+   * Waits until the lane that moves logs between directories has run its queued tasks, and repeats
+   * this {@code rounds} times.
    */
   public void awaitMover(int rounds) {
     for (int i = 0; i < rounds; i++) {

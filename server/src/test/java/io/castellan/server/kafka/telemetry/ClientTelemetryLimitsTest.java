@@ -17,7 +17,10 @@ import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.Metric;
 import org.junit.jupiter.api.Test;
 
 class ClientTelemetryLimitsTest {
-  /** The accounted size of a series with a three-character name and no labels. */
+  /**
+   * The bytes that a time series with a three-character name and no labels counts against the
+   * memory limit.
+   */
   private static final int PLAIN_BYTES = 206;
 
   private final ManualClock clock = new ManualClock();

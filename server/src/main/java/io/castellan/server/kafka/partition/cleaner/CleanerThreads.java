@@ -122,7 +122,8 @@ final class CleanerThreads implements AutoCloseable {
   /**
    * Aborts running compactions and starts no new ones. Thread-safe.
    *
-   * @param idle called on a cleaner lane once all are idle and can be closed
+   * @param idle called on a cleaner lane once no compaction is running, after which the lanes can
+   *     be closed
    */
   void stopAsync(Runnable idle) {
     throttlers.forEach(Throttler::stop);

@@ -92,8 +92,9 @@ public final class CompactionTask {
   }
 
   /**
-   * Flushes the closed segments. The range to compact must lie below the checkpointed recovery
-   * point, because recovery treats offset gaps above it as data lost in a power failure.
+   * Flushes the closed segments so that the recovery point can advance past the range to compact.
+   * Compaction leaves offset gaps, and recovery treats gaps above the checkpointed recovery point
+   * as data lost in a power failure.
    */
   private void flush(@Nullable SegmentFlushTask task) {
     if (task != null) {

@@ -86,8 +86,8 @@ public final class LogCleaner implements AutoCloseable {
   }
 
   /**
-   * Starts new threads once the old ones are idle, using the latest config, which may have changed
-   * again.
+   * Starts the new cleaner threads once the old ones are idle. Uses the latest config, because it
+   * may have changed again while the old threads were stopping.
    */
   private void onThreadsStopped(CleanerThreads previous) {
     reconfiguring = false;

@@ -91,7 +91,8 @@ public final class FutureLogCopier {
           "a file was deleted during the move; start the move again");
     }
     if (slice == null) {
-      // If the offset was deleted after the view was taken, retry with the next view.
+      // OFFSET_OUT_OF_RANGE means that the records were deleted from the source log during this
+      // read, so the caller should try again.
       return read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? 0 : CAUGHT_UP;
     }
     ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes());

@@ -263,8 +263,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
 
   /** Deletes the future log of a cancelled move. The source log has all its records. */
   private void discard(LogDirMove move) {
-    // Resume compaction of the source log again, because the cancellation may have run before the
-    // partition suspended compaction for this move.
+    // Cancelling the move already resumed compaction of the source log, but the partition may have
+    // suspended compaction only after that. Resume it again to be sure.
     resumeCompaction(move);
     PartitionLog future = move.future();
     if (future != null) {
@@ -273,8 +273,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
   }
 
   /**
-   * Runs a step on the lane that owns the move. A disk failure ends the move, and a full disk
-   * postpones it.
+   * Runs one step of a move between log directories, on the lane that owns the move. A disk failure
+   * ends the move, and a full disk postpones it.
    */
   private void runStep(LogDirMove move, Runnable work) {
     if (move.isOwnedBy(lane) && stopped) {

@@ -35,8 +35,8 @@ public final class FollowerFetchStateMachine {
 
   /**
    * The follower must truncate its records and leader epochs at and above an offset. This is needed
-   * even if no record is removed, because a former leader may have an empty epoch that the new
-   * leader does not know.
+   * even if no record is removed, because a former leader may have started an epoch without writing
+   * records, and the new leader does not know that epoch.
    *
    * @param offset the new log end offset
    * @param committedRecords the number of truncated offsets below the high watermark, which were
@@ -95,8 +95,9 @@ public final class FollowerFetchStateMachine {
   /**
    * Handles the leader's response to {@link FetchEpochEndOffset}.
    *
-   * @param leaderEpochEnd {@link LeaderEpochEndOffset#UNDEFINED} if the leader does not know the
-   *     epoch; it has only an offset if the leader is too old to return an epoch
+   * @param leaderEpochEnd the epoch and end offset that the leader returned, or {@link
+   *     LeaderEpochEndOffset#UNDEFINED} if the leader does not know the epoch. Leaders on old Kafka
+   *     versions return only the offset
    */
   public void onEpochEnd(LeaderEpochEndOffset leaderEpochEnd) {
     pendingSteps.clear();
@@ -106,7 +107,8 @@ public final class FollowerFetchStateMachine {
   /**
    * Handles a diverging epoch in the leader's response to {@link Fetch}.
    *
-   * @return false if it requires no truncation, so that fetching again would get the same response
+   * @return false if there is nothing to truncate, in which case fetching again would only get the
+   *     same response
    */
   public boolean onDiverging(LeaderEpochEndOffset leaderEpochEnd) {
     if (leaderEpochEnd.epoch() >= log.latestEpoch()

@@ -102,9 +102,10 @@ public final class IsrAndHighWatermarkTracker {
   }
 
   /**
-   * Records that a follower was still caught up while its fetches skipped this idle partition.
+   * Records that a follower was still caught up while the leader was skipping this idle partition
+   * in the follower's Fetch requests.
    *
-   * @param fetchTimeMs the time of its last fetch before the leader's log grew
+   * @param fetchTimeMs the time of the follower's last fetch before the leader's log grew
    */
   public void onCaughtUpWhileParked(int follower, long fetchTimeMs) {
     FollowerReplicaState state = followers.get(follower);
@@ -114,9 +115,9 @@ public final class IsrAndHighWatermarkTracker {
   }
 
   /**
-   * Returns the new high watermark: the lowest log end offset in the maximal ISR and among
-   * caught-up followers that are about to join. A follower whose join was rejected does not count,
-   * because a broker that is shutting down may catch up and then never fetch again.
+   * Returns the new high watermark: the lowest log end offset in the maximal ISR and among the
+   * caught-up followers that are about to join the ISR. A follower whose addition to the ISR was
+   * rejected does not count, because its broker may be shutting down and never fetch again.
    *
    * @param current the current high watermark, which never decreases
    * @param minInsyncReplicas the topic's minimum ISR, capped at the replica count; below it the
@@ -223,9 +224,9 @@ public final class IsrAndHighWatermarkTracker {
    * Records that a request for the pending ISR change got no response.
    *
    * <p>That request may still arrive and be committed, so rejections of its retries are ignored for
-   * {@code replica.lag.time.max.ms}. They cannot be ignored forever: a change that adds a dead
-   * replica is rejected every time, and that replica holds back the high watermark until a
-   * rejection is accepted.
+   * {@code replica.lag.time.max.ms}. They cannot be ignored forever. A change that adds a dead
+   * replica is rejected every time, and that replica holds back the high watermark until the leader
+   * abandons the change.
    */
   public void onOutcomeUnknown(long nowMs) {
     uncertainUntilMs = nowMs + maxLagMs;

@@ -57,7 +57,10 @@ final class FollowerFetchSession {
   private int id = NO_SESSION;
   private int epoch = INITIAL_EPOCH;
 
-  /** Adds or updates a partition, starting with the next request. */
+  /**
+   * Adds a partition to the fetch session or updates it. The change takes effect with the next
+   * request.
+   */
   void put(Entry entry) {
     remove(entry.topicPartition());
     current.put(entry.topicPartition(), entry);
@@ -65,7 +68,7 @@ final class FollowerFetchSession {
     missingTopicIdCount += entry.topicId().isZero() ? 1 : 0;
   }
 
-  /** Removes a partition, starting with the next request. */
+  /** Removes a partition from the fetch session. The change takes effect with the next request. */
   void remove(TopicPartition partition) {
     Entry previous = current.remove(partition);
     if (previous != null) {

@@ -47,7 +47,10 @@ final class PartitionFetchState {
     firstFetchNumber = fetchNumber;
   }
 
-  /** Clears the request while the partition processes a response or backs off. */
+  /**
+   * Clears the partition's pending request to the leader, so that none is sent while the partition
+   * processes a response or backs off.
+   */
   void clearPendingRequest() {
     pendingRequest = null;
     outOfRange = false;

@@ -56,7 +56,7 @@ final class ReplicaFetcher {
   private final Map<Uuid, String> topicNames = new HashMap<>();
   private final FollowerFetchSession session = new FollowerFetchSession();
 
-  /** Set when some partitions may no longer follow this leader in the same epoch. */
+  /** Whether some of this fetcher's partitions may have changed their leader or leader epoch. */
   private volatile boolean hasStalePartitions;
 
   /** The number of Fetch requests sent, used as their sequence number. */
@@ -179,8 +179,8 @@ final class ReplicaFetcher {
   }
 
   /**
-   * Runs a step on the partition's lane, and holds back the next request until the step reports the
-   * partition's next action.
+   * Passes a leader's response to the partition's lane for processing. The fetcher sends no further
+   * request until the partition reports back what to do next.
    */
   void runOnPartition(
       PartitionFetchState fetchState, Consumer<Consumer<ReplicaFetcherAction>> step) {
@@ -467,8 +467,9 @@ final class ReplicaFetcher {
           public void onResponse(R response) {
             requestInFlight = false;
             lastFailure = "";
-            // Count the response itself as in progress, so that the next request is not sent until
-            // every partition has received its part.
+            // Hold the count above zero while the response is handed to the partitions. Otherwise a
+            // partition that finishes at once could trigger the next request before the others have
+            // received their data.
             partitionsInProgress++;
             if (!closed) {
               consumer.accept(response);

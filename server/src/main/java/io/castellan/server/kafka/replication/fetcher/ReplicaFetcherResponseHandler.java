@@ -148,8 +148,8 @@ final class ReplicaFetcherResponseHandler {
   }
 
   /**
-   * Backs off the partition. The usual cause is that one of the two brokers has not yet received
-   * the latest LeaderAndIsr request.
+   * Delays the partition's next fetch after the leader returned an error. The usual cause is that
+   * the leader or this follower has not yet received the latest LeaderAndIsr request.
    */
   private void onError(PartitionFetchState state, ErrorCode error) {
     if (state.onError(error)) {

@@ -57,8 +57,9 @@ public final class ListenerSecurityManager {
   /**
    * Configures security from server.properties alone.
    *
-   * @throws ConfigException if the config is invalid, unless the missing values may be in
-   *     ZooKeeper; the message names the key
+   * @throws ConfigException if the config is invalid; the message names the key. Not thrown if a
+   *     password encoder secret is set, because the missing passwords may then be stored in
+   *     ZooKeeper
    */
   public ListenerSecurityManager(
       BrokerConfig config, ListenerSecurityFactory securityFactory, Codecs codecs)
@@ -153,8 +154,9 @@ public final class ListenerSecurityManager {
   }
 
   /**
-   * Applies a change to this broker's dynamic config. Each change was validated before it was
-   * written, but two quick changes may arrive here as one, which is applied as far as possible.
+   * Applies a change to this broker's dynamic config. Each change was validated on its own before
+   * it was written to ZooKeeper. Two quick changes may arrive here combined, and the combination is
+   * applied as far as possible.
    *
    * @return the listeners that the broker should have, or null if the config is invalid, in which
    *     case the error is logged and nothing changes

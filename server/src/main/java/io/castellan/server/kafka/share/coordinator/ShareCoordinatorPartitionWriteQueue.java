@@ -128,7 +128,10 @@ final class ShareCoordinatorPartitionWriteQueue {
         });
   }
 
-  /** Returns whether the entry has no state and no pending work, so it can be removed. */
+  /**
+   * Returns whether the share partition has no stored state and no pending work, so that the
+   * coordinator can drop its entry.
+   */
   boolean isUnused() {
     return state == null && !writing && waiting.isEmpty();
   }

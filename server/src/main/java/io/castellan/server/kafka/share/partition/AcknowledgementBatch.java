@@ -52,7 +52,10 @@ public record AcknowledgementBatch(long firstOffset, long lastOffset, List<Byte>
     return types.get(types.size() == 1 ? 0 : (int) (offset - firstOffset));
   }
 
-  /** Returns the end of the run of equal acknowledge types that starts at the offset. */
+  /**
+   * Returns the last offset of the consecutive records, starting at {@code offset}, that have the
+   * same acknowledge type.
+   */
   long lastOffsetWithSameType(long offset) {
     if (types.size() == 1) {
       return lastOffset;

@@ -67,12 +67,15 @@ record InFlightState(
     return new InFlightState(state, deliveryCount, memberId, lockedUntilMs, after);
   }
 
-  /** Returns the state after the pending transition is committed. */
+  /** Returns the record's delivery state once its pending state change has been persisted. */
   InFlightState committed() {
     return pendingState == null ? this : of(pendingState, deliveryCount);
   }
 
-  /** Returns the state after the pending transition is rolled back; the member keeps its lock. */
+  /**
+   * Returns the record's delivery state after its pending state change is rolled back. The member
+   * keeps its acquisition lock.
+   */
   InFlightState rolledBack() {
     return pendingState == null ? this : lockedUntil(lockedUntilMs);
   }

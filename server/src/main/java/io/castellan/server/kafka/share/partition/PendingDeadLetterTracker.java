@@ -14,7 +14,7 @@ import java.util.Set;
 final class PendingDeadLetterTracker {
   private final SharePartitionInFlightRecords window;
 
-  /** The offsets that were explicitly rejected, as far as this leader knows. */
+  /** The offsets that members acknowledged with REJECT while this broker was leader. */
   private final Set<Long> rejected = new HashSet<>();
 
   private final Set<Long> inFlight = new HashSet<>();

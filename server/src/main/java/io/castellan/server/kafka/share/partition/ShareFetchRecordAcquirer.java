@@ -98,7 +98,10 @@ final class ShareFetchRecordAcquirer {
     remaining -= size;
   }
 
-  /** Returns how many records with the given delivery count may be acquired together. */
+  /**
+   * Returns how many records with the given delivery count one share fetch may acquire. The number
+   * shrinks as the count nears the delivery limit, to isolate a poison record.
+   */
   private long throttleRedelivery(int deliveryCount, long size) {
     int limit = config.deliveryLimit();
     int half = (limit + 1) / 2;

@@ -30,7 +30,7 @@ final class SharePartitionStateWriteQueue {
   private long deadlineMs;
   private long retryAtMs = Long.MAX_VALUE;
 
-  /** The changes that are sent in one write. */
+  /** The share partition state changes that are sent to the share coordinator in one write. */
   private static final class PendingWrite {
     /**
      * The state changes caused by acknowledgements. They are rolled back if the write fails, so the
@@ -39,14 +39,17 @@ final class SharePartitionStateWriteQueue {
     final List<SharePartitionStateBatch> acknowledged = new ArrayList<>();
 
     /**
-     * Changes from lock expiry, departed members or dead-lettering. They apply even if the write
-     * fails.
+     * The record state changes caused by lock expiry, members leaving or dead-lettering. They are
+     * not rolled back if the write to the share coordinator fails.
      */
     final List<SharePartitionStateBatch> unconditional = new ArrayList<>();
 
     final List<Consumer<ErrorCode>> callbacks = new ArrayList<>();
 
-    /** Whether the start offset must be written even without other changes. */
+    /**
+     * Whether the share-partition start offset must be persisted even if no record state has
+     * changed.
+     */
     boolean startOffsetChanged;
 
     boolean isEmpty() {
@@ -77,7 +80,10 @@ final class SharePartitionStateWriteQueue {
     queued.callbacks.add(callback);
   }
 
-  /** Queues state changes that apply even if the write fails. */
+  /**
+   * Queues record state changes that are not rolled back if the write to the share coordinator
+   * fails.
+   */
   void enqueueUnconditional(List<SharePartitionStateBatch> batches) {
     queued.unconditional.addAll(batches);
   }

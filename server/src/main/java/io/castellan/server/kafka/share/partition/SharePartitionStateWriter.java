@@ -5,6 +5,6 @@ package io.castellan.server.kafka.share.partition;
  * {@link SharePartition#onWritten} exactly once, and never from within the call.
  */
 public interface SharePartitionStateWriter {
-  /** Sends one write, without retries. */
+  /** Sends a state update to the share coordinator once, without retries. */
   void write(SharePartitionStateUpdate update);
 }

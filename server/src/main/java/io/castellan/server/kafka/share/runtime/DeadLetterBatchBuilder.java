@@ -76,7 +76,8 @@ final class DeadLetterBatchBuilder {
    */
   long read(LogView view, long first) throws IOException, InvalidRecordException {
     if (first < view.logStartOffset()) {
-      // These records have been deleted, but the rest of the range may still exist.
+      // The records below the log start offset have been deleted. Skip them, because later records
+      // in the range may still exist.
       return Math.min(view.logStartOffset(), records.lastOffset() + 1);
     }
     LogReadResult result = view.read(first, MAX_READ_BYTES, FetchIsolation.HIGH_WATERMARK, true);

@@ -95,8 +95,8 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
     }
 
     /**
-     * Runs a step on the worker. Any exception completes the task, so that the group is not
-     * blocked.
+     * Runs one step of a dead-letter write on the worker. If the step throws, the write is
+     * abandoned and reported as complete, so that the share group is not blocked.
      */
     void run(Consumer<WriteTask> step) {
       worker.execute(

@@ -50,7 +50,10 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     this.createTopic = createTopic;
   }
 
-  /** Runs the local or the remote operation, depending on which broker coordinates the key. */
+  /**
+   * Runs the local operation if this broker is the share partition's coordinator, and the remote
+   * operation otherwise.
+   */
   private void route(
       SharePartitionKey key,
       LocalOperation local,

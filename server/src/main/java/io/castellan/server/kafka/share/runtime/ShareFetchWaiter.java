@@ -24,7 +24,7 @@ public final class ShareFetchWaiter {
     }
   }
 
-  /** Cancels the wait. */
+  /** Cancels the delayed share fetch without running its callback. */
   public void cancel() {
     whenWoken.set(null);
   }

@@ -35,8 +35,8 @@ final class SharePartitionHolder {
   private static final long IDLE_TIMEOUT_MS = 300_000;
 
   /**
-   * The initial delay between waking a delayed share fetch and checking whether available records
-   * are still unacquired. The delay doubles on each check.
+   * How long after waking a delayed share fetch to check whether it acquired the available records,
+   * so that another fetch can be woken if it did not. The delay doubles on each check.
    */
   private static final long RECHECK_DELAY_MS = 10;
 
@@ -64,7 +64,7 @@ final class SharePartitionHolder {
 
   /** An operation on the loaded share partition. */
   interface Task {
-    /** Runs the operation on the lane. */
+    /** Runs the operation on the share partition's lane. */
     void run(
         SharePartition sharePartition,
         HostedPartitionHandle partition,
@@ -125,11 +125,14 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Returns whether this broker has led the partition continuously since the share state was read.
-   * In ZooKeeper mode the leader epoch also rises when a follower stops, and members must keep
-   * their acquired records in that case. If the epoch rose by exactly one, no other broker can have
-   * led in between; after a larger increase, the state is read again. State writes keep using the
-   * epoch in which the state was read, which is lower than that of any later leader.
+   * Returns whether this broker has led the partition continuously since it read the share state.
+   *
+   * <p>In ZooKeeper mode the leader epoch also rises when a follower stops, and members must then
+   * keep their acquired records. If the epoch rose by exactly one, no other broker can have led in
+   * between. After a larger increase, the state must be read again.
+   *
+   * <p>State writes keep using the leader epoch in which the state was read. That is safe, because
+   * any later leader has a higher epoch and fences them.
    */
   private boolean stillLeads(
       HostedPartitionHandle handle, PartitionRole role, SharePartition current) {
@@ -282,12 +285,12 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Wakes at most one waiting fetch per available record, longest waiting first. Hundreds may be
-   * waiting, each woken fetch retries all its partitions, and most writes only complete records
-   * without making any available.
+   * Wakes at most one waiting share fetch per available record, longest waiting first. Waking all
+   * would be wasteful: hundreds may be waiting, each one retries all its partitions, and most state
+   * writes make no record available.
    *
-   * <p>A woken fetch may be satisfied by other partitions and leave the records here, so
-   * availability is checked again shortly afterwards.
+   * <p>A woken fetch may get its records from other partitions instead, so this partition is
+   * checked again shortly afterwards.
    */
   private void wakeForRecords(SharePartition current, long recheckDelayMs) {
     HostedPartitionHandle source = partition;
@@ -342,9 +345,9 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Queues a task on the lane that removes this holder, unless the share partition is being loaded
-   * again by then, as happens after a leader epoch change. Removing it during a reload could leave
-   * two holders for one share partition.
+   * Queues a task on the lane that removes this holder from the share partition manager. The task
+   * does nothing if the share partition is being reloaded by then, as happens after a leader epoch
+   * change. Otherwise one share partition could end up with two holders.
    */
   private void removeIfUnused() {
     lane.execute(

@@ -124,8 +124,8 @@ public final class SharePartitionManager implements AutoCloseable {
   }
 
   /**
-   * Reports how many bytes a fetch could return; see {@link ShareFetchReader#readyBytes}. An error
-   * counts as enough bytes, so that the fetch reports it.
+   * Reports how many bytes a share fetch could return; see {@link ShareFetchReader#readyBytes}. On
+   * an error it reports {@code wantedBytes}, so that the fetch stops waiting and returns the error.
    */
   public void readyBytes(
       SharePartitionKey key, HostedPartitionHandle partition, int wantedBytes, IntConsumer ready) {
@@ -180,7 +180,10 @@ public final class SharePartitionManager implements AutoCloseable {
                 error -> callback.accept(toAcknowledgeError(error))));
   }
 
-  /** Maps an error to the acknowledgement error for a share partition that could not be loaded. */
+  /**
+   * Converts the error from loading a share partition into the error that is returned for an
+   * acknowledgement.
+   */
   private static ErrorCode toAcknowledgeError(ErrorCode error) {
     ErrorCode fetchError = toFetchError(error);
     return fetchError != ErrorCode.NONE

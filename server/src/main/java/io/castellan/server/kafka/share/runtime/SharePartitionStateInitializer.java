@@ -65,10 +65,10 @@ public final class SharePartitionStateInitializer implements ShareGroupStateClie
   /**
    * Initializes one share partition.
    *
-   * <p>The share coordinator may already have state with a higher epoch. If the group has reached
-   * that epoch, the state belongs to this group and this request was merely late. Otherwise the
-   * state was left by an earlier group with the same id, and is deleted first. If another broker
-   * now coordinates the group, nothing is done.
+   * <p>The share coordinator may already have state with a higher epoch. If the group's current
+   * epoch is at least that high, a later request of this group wrote the state, and it is kept.
+   * Otherwise the state was left by an earlier group with the same id, and is deleted first. If
+   * another broker now coordinates the group, nothing is done.
    */
   void initialize(
       SharePartitionKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> callback) {

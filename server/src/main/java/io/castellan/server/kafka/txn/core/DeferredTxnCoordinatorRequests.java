@@ -26,9 +26,9 @@ final class DeferredTxnCoordinatorRequests {
   /** A request that was deferred and can be retried once the previous transaction has completed. */
   interface RetriableRequest {
     /**
-     * Processes the request.
+     * Processes the deferred request.
      *
-     * @param deadlineMs the deadline for deferring it again
+     * @param deadlineMs the time after which the request fails instead of being deferred again
      */
     void run(long deadlineMs, long nowMs, CoordinatorEffects out);
   }
@@ -39,7 +39,10 @@ final class DeferredTxnCoordinatorRequests {
   private final Set<TransactionalIdCoordinatorState> entriesWithWaiters = new LinkedHashSet<>();
   private long wakeAtMs = Long.MAX_VALUE;
 
-  /** Returns the deadline for a request that arrives now. */
+  /**
+   * Returns the time until which a request that arrives now may wait for the previous transaction
+   * to complete.
+   */
   static long deadlineFrom(long nowMs) {
     return nowMs + MAX_WAIT_MS;
   }

@@ -14,8 +14,9 @@ import java.util.function.Consumer;
  */
 final class EndTxnProcessor {
   /**
-   * The initial backoff for retrying markers and complete records. It starts short, for leader
-   * changes, and grows, for broker restarts.
+   * The initial backoff before retrying a failed write of transaction markers or of a
+   * CompleteCommit or CompleteAbort record. It is short because a leader change ends quickly, and
+   * grows on each failure because a broker restart takes longer.
    */
   private static final int INITIAL_BACKOFF_MS = 50;
 
@@ -25,8 +26,8 @@ final class EndTxnProcessor {
   private int coordinatorEpoch;
 
   /**
-   * The time at which to next check for due retries. It is never later than the earliest pending
-   * retry.
+   * When to next check whether a failed write of transaction markers or of a CompleteCommit or
+   * CompleteAbort record is due for a retry. It is never later than the earliest pending retry.
    */
   private long wakeAtMs = Long.MAX_VALUE;
 
@@ -241,7 +242,10 @@ final class EndTxnProcessor {
     return wakeAtMs;
   }
 
-  /** Retries the marker writes and complete records that are due. */
+  /**
+   * Retries the failed writes of transaction markers and of CompleteCommit or CompleteAbort records
+   * whose backoff has elapsed.
+   */
   void onTime(
       Iterable<TransactionalIdCoordinatorState> entries, long nowMs, CoordinatorEffects out) {
     if (nowMs < wakeAtMs) {

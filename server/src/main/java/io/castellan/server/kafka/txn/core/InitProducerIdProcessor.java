@@ -57,8 +57,9 @@ final class InitProducerIdProcessor {
         out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
         return;
       }
-      // Abort the open transaction with a bumped epoch that is given to no producer. After the
-      // abort, this client receives the following epoch.
+      // Abort the open transaction with a bumped epoch, which fences the old producer. No producer
+      // is given that epoch: after the abort, the epoch is bumped again for this InitProducerId
+      // request.
       endTxnProcessor.fence(
           entry,
           (error, laterMs, next) -> {
@@ -119,8 +120,8 @@ final class InitProducerIdProcessor {
   }
 
   /**
-   * Returns whether the request has the current producer id, or is a retry that has the previous
-   * producer id, whose epoch was exhausted.
+   * Returns whether the request's producer id is valid. It must be the current id, or the previous
+   * id if the request retries the call that replaced that id because its epoch was exhausted.
    */
   private static boolean isValidProducerId(
       InitProducerIdParams request,

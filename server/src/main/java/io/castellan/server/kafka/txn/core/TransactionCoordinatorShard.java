@@ -230,9 +230,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns false, so that the shard is not reloaded when the wall clock jumps. After a reload, a
-   * marker that was still in flight could end the producer's next transaction. Clock jumps do not
-   * affect the timeouts of transactions started on this shard anyway.
+   * Returns false, so that the shard is not reloaded when the wall clock jumps. A reload is unsafe,
+   * because a marker sent before it could arrive late and end the producer's next transaction. It
+   * is also unnecessary, because clock jumps do not affect the timeouts of transactions started on
+   * this shard.
    */
   @Override
   public boolean reloadsOnClockJump() {
@@ -253,9 +254,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Schedules the expiration checks after a transaction commits in the transaction state topic
-   * itself. No coordinator writes transactionally to this topic. A client with write access can,
-   * and its records have already been replayed like any others.
+   * Schedules the expiration checks after a client commits a transaction that wrote to {@code
+   * __transaction_state} itself. Coordinators never write transactionally to this topic, but a
+   * client with write access can. That client's records have already been replayed like any others.
    */
   @Override
   public void onTransactionCommitted(long nowMs) {

@@ -29,7 +29,10 @@ public record TransactionMetadata(
     long startMs,
     long updatedMs,
     TransactionV2ProducerState epochBump) {
-  /** The start time before a producer's first transaction. */
+  /**
+   * The placeholder for the transaction start time of a producer that has not started any
+   * transaction.
+   */
   static final long NO_TIMESTAMP = -1;
 
   /**
@@ -58,7 +61,10 @@ public record TransactionMetadata(
         TransactionV2ProducerState.NONE);
   }
 
-  /** Returns whether the epoch cannot be bumped for the same producer id. */
+  /**
+   * Returns whether the producer epoch has reached its maximum, so that the next bump needs a new
+   * producer id.
+   */
   static boolean isEpochExhausted(short epoch) {
     return epoch >= MAX_PRODUCER_EPOCH;
   }
@@ -107,10 +113,10 @@ public record TransactionMetadata(
    * Prepares an abort by the coordinator. The markers carry a higher epoch, so that partitions
    * reject further writes from the producer.
    *
-   * <p>In transaction V2, the producer's own EndTxn would bump the epoch by one, and the producer
-   * may retry that request at any time. Fencing therefore bumps the epoch by two, to a value that
-   * no producer is given. If that would overflow, it uses {@code Short.MAX_VALUE}, which an EndTxn
-   * reaches only when it also assigns a new producer id.
+   * <p>In transaction V2, the producer's own EndTxn bumps the epoch by one. Fencing bumps it by
+   * two, to a value that no producer is given, so that a retried EndTxn cannot mistake the abort
+   * for its own result. On overflow the epoch is capped at {@code Short.MAX_VALUE}. That value is
+   * also safe, because an EndTxn reaches it only when it assigns a new producer id.
    */
   TransactionMetadata prepareFence(long nowMs) {
     int fencingEpoch = epoch + (epochBump.bumpsEpoch() ? 2 : 1);
@@ -183,10 +189,10 @@ public record TransactionMetadata(
   }
 
   /**
-   * Returns whether this producer's EndTxn request is a retry after a lost response, which is the
-   * case if its own earlier EndTxn caused the current state and epoch. Returns false if the
-   * producer was fenced (see {@link #prepareFence}), or if a newer producer with the next epoch
-   * ended a V1 transaction.
+   * Returns whether an EndTxn request is a retry after a lost response. It is a retry if an earlier
+   * EndTxn from the same producer led to the current state and epoch. Returns false if the epoch
+   * rose for another reason: the producer was fenced (see {@link #prepareFence}), or a newer
+   * producer took over and ended a V1 transaction.
    */
   boolean isEndTxnRetry(TransactionalProducerIdentity producer) {
     if (!epochBump.bumpsEpoch() || !(state.isPrepared() || state.isComplete())) {

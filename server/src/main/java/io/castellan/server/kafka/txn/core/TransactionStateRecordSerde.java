@@ -16,11 +16,12 @@ import java.util.TreeSet;
 /**
  * Serializes {@code __transaction_state} records: an int16 version followed by the message fields.
  *
- * <p>Version 1 adds the {@link TransactionV2ProducerState}. Apache Kafka reads it from 3.4.1 on and
- * ignores unknown fields (KIP-915). Older brokers stop loading at the first such record and miss
- * all later ids, so it is written only while {@code transaction.version} is finalized, which rules
- * them out. After a downgrade such records remain until compaction removes them, which has no time
- * bound, so older brokers cannot rejoin.
+ * <p>Version 1 adds the {@link TransactionV2ProducerState}. Apache Kafka 3.4.1 and later can read
+ * version 1 and ignore its unknown fields (KIP-915). Older brokers stop loading at the first
+ * version 1 record and miss all later transactional ids. Version 1 is therefore written only while
+ * {@code transaction.version} is finalized, which guarantees that the cluster has no such brokers.
+ * They cannot rejoin even after a downgrade, because version 1 records remain until compaction
+ * removes them, which has no time bound.
  *
  * <p>With version 0, a producer that retries EndTxn at a new coordinator is fenced instead of
  * getting its result.

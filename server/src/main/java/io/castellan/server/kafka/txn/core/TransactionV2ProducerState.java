@@ -25,7 +25,10 @@ record TransactionV2ProducerState(
     return bumpsEpoch ? BUMP : NONE;
   }
 
-  /** Returns the transaction V2 state that rotates to a new producer id. */
+  /**
+   * Returns the transaction V2 state for a producer that switches to {@code nextProducerId} when
+   * its current transaction completes.
+   */
   static TransactionV2ProducerState withNextProducerId(long nextProducerId) {
     return new TransactionV2ProducerState(true, RecordBatch.NO_PRODUCER_ID, nextProducerId);
   }

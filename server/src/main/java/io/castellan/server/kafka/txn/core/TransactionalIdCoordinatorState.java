@@ -31,7 +31,10 @@ final class TransactionalIdCoordinatorState {
    */
   long lastProducerId = RecordBatch.NO_PRODUCER_ID;
 
-  /** The epoch that belongs to {@link #lastProducerId}. */
+  /**
+   * The producer epoch before the last epoch bump. Together with {@link #lastProducerId}, it
+   * identifies a retried request.
+   */
   short lastEpoch = RecordBatch.NO_PRODUCER_EPOCH;
 
   /** The partitions that have not yet acknowledged the transaction marker. */

@@ -14,8 +14,9 @@ final class TxnExpirationManager {
   private static final Logger log = LoggerFactory.getLogger(TxnExpirationManager.class);
 
   /**
-   * The limit on the total length of the transactional ids in one batch of tombstones, which is
-   * needed because ids may be long. The resulting batches are about as large as Apache Kafka's.
+   * The maximum total length of the transactional ids in one batch of tombstones. The limit is on
+   * length rather than count because ids may be long. The resulting batches are about as large as
+   * Apache Kafka's.
    */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 
@@ -38,8 +39,8 @@ final class TxnExpirationManager {
   }
 
   /**
-   * Schedules the timeout and expiration checks if there are entries and they are not yet
-   * scheduled.
+   * Schedules the checks for timed-out transactions and expired transactional ids, unless they are
+   * already scheduled or there are no transactional ids.
    */
   void scheduleChecks(long nowMs) {
     if (!entries.isEmpty()) {

@@ -22,8 +22,8 @@ public record TxnMarkers(
     Set<TopicPartition> partitions) {
 
   /**
-   * The first transaction version that bumps the epoch on every commit or abort, as stored in the
-   * log and sent to other brokers.
+   * The number that identifies transaction V2 in the transaction log and in requests to other
+   * brokers. V2 bumps the producer epoch on every commit or abort.
    */
   public static final byte TRANSACTION_V2 = 2;
 

@@ -142,7 +142,7 @@ class ReplicaAlterLogDirsManagerTest {
   }
 
   @Test
-  void logSnapshotTakenBeforeMoveIsStillReadableAfterMove() {
+  void readerThatStartedBeforeLogDirMoveCanStillReadAfterMove() {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), SMALL_SEGMENTS)) {
       broker.becomeLeader(PARTITION, 1);
       broker.assertAppends(PARTITION, "value");

@@ -20,7 +20,10 @@ public final class InMemoryReplicaLog implements FollowerTruncationLogView {
     return entries;
   }
 
-  /** Returns the first offset that has not yet been compared with the acknowledged records. */
+  /**
+   * Returns the first offset that the simulation has not yet checked against the records
+   * acknowledged to the producer.
+   */
   int firstUnverifiedOffset() {
     return firstUnverifiedOffset;
   }

@@ -52,7 +52,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void ignoresIsrChangeRejectionWhileUnansweredAttemptMayStillCommit() {
+  void rejectedIsrChangeStaysPendingWhileEarlierUnansweredAttemptMayStillCommit() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     tracker.onOutcomeUnknown(NOW);
@@ -65,7 +65,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void acceptsIsrChangeRejectionOnceUnansweredAttemptIsOlderThanMaxLagTime() {
+  void rejectedIsrChangeIsAbandonedOnlyAfterEarlierUnansweredAttemptExceedsMaxLagTime() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     // The ISR change gets no response, for example because follower 2 was also the controller and
@@ -78,7 +78,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void followerThatNeverFetchedIsNotCaughtUpWhenClockIsNearZero() {
+  void followerThatNeverFetchedIsNotConsideredCaughtUpEvenAtClockTimeNearZero() {
     IsrAndHighWatermarkTracker freshTracker =
         new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibility.ALLOW_ALL);
     freshTracker.becomeLeader(
@@ -139,11 +139,11 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   /**
-   * The fetches of a follower that is caught up on an idle partition skip that partition. Those
-   * fetches must still count when the follower's lag time is computed.
+   * The leader skips an idle partition in the Fetch requests of a caught-up follower. Those
+   * requests must still count as fetches of the partition when the follower's lag time is computed.
    */
   @Test
-  void followerOfIdlePartitionCountsAsCaughtUpAtItsLastFetch() {
+  void followerWaitingOnIdlePartitionStaysInIsrAfterNextAppend() {
     becomeLeader(6, 8, List.of(1, 2, 3));
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     tracker.onFetch(3, 10, 0, -1, 10, NOW);

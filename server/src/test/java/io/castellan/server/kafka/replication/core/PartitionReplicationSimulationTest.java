@@ -13,8 +13,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A seeded simulation of one partition with three replicas. Messages are delayed, reordered and
- * dropped; brokers crash and restart with their logs; leaders are replaced without noticing. The
- * controller elects only from the ISR.
+ * dropped, and brokers crash and restart with their logs. A leader may keep acting as leader after
+ * it has been replaced. The controller elects only from the ISR.
  */
 class PartitionReplicationSimulationTest {
   private static final int SEEDS = 1_000;

@@ -31,7 +31,7 @@ class ListenerSecurityManagerTest {
    * them in a single read from ZooKeeper.
    */
   @Test
-  void appliesTwoListenerConfigChangesSeenInOneReadAndLaterChanges(@TempDir Path dir)
+  void appliesTwoSimultaneousListenerConfigChangesAndStillAppliesLaterOnes(@TempDir Path dir)
       throws Exception {
     String keys = TestKeyStoreGenerator.make(dir.resolve("keys"), "CN=before", "").toString();
     String renewed = TestKeyStoreGenerator.make(dir.resolve("renewed"), "CN=after", "").toString();

@@ -37,8 +37,8 @@ public final class ShareCoordinatorSimulator {
   private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
 
   /**
-   * The share partitions for which the log has a record even though its append was reported as
-   * failed.
+   * The share partitions that have a state record in the log whose append was reported to the
+   * coordinator as failed.
    */
   private final Set<SharePartitionKey> divergentKeys = new HashSet<>();
 
@@ -226,7 +226,7 @@ public final class ShareCoordinatorSimulator {
     return text.toString();
   }
 
-  /** Returns the coordinator's state for a key, or null. */
+  /** Returns the state that the share coordinator has stored for a share partition, or null. */
   public @Nullable PersistedSharePartitionState stored(SharePartitionKey key) {
     PersistedSharePartitionState[] found = new PersistedSharePartitionState[1];
     CoordinatorEffects out = new CoordinatorEffects();

@@ -7,10 +7,13 @@ package io.castellan.server.kafka.share.partition;
 public enum SharePartitionSimulationBug {
   /** No bug is injected. */
   NONE,
-  /** An acknowledgement succeeds although its state write was lost. */
+  /**
+   * Injected bug: an acknowledgement is reported as successful although its write to the share
+   * coordinator was lost.
+   */
   ACKNOWLEDGE_LOST_WRITE,
-  /** Acquisition locks expire earlier than members were promised. */
+  /** Injected bug: acquisition locks expire before the lock duration has elapsed. */
   EXPIRE_LOCKS_EARLY,
-  /** A new share coordinator replays only snapshots and ignores updates. */
+  /** Injected bug: a new share coordinator replays only snapshots and ignores updates. */
   SKIP_UPDATES_ON_LOAD
 }

@@ -41,7 +41,7 @@ final class SharePartitionSimulator {
   private @Nullable SharePartition leader;
   private boolean loading;
 
-  /** The holder of each acquired record, as seen by the members. */
+  /** Maps each acquired offset to the member that believes it holds the acquisition lock. */
   private final Map<Long, Holder> holders = new HashMap<>();
 
   /** The offsets that a member has successfully accepted or rejected. */
@@ -77,7 +77,8 @@ final class SharePartitionSimulator {
   }
 
   /**
-   * Initializes the share partition. The group coordinator may also send this request repeatedly.
+   * Initializes the share partition's state at the share coordinator. May be called more than once,
+   * because a real group coordinator can repeat this request too.
    */
   private void initializeState() {
     coordinator.submit(
@@ -123,7 +124,10 @@ final class SharePartitionSimulator {
     }
   }
 
-  /** Moves leadership to another broker, which loses all acquisitions. */
+  /**
+   * Moves leadership to another broker. The new leader does not know which records members had
+   * acquired.
+   */
   private void replaceLeader() {
     SharePartition before = leader;
     leader = null;

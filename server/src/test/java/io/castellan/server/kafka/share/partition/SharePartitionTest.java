@@ -78,7 +78,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void acknowledgementTakesEffectOnceWritten() {
+  void acknowledgementTakesEffectOnlyAfterItIsPersisted() {
     acquire("a", 10, true);
     acknowledge("a", 0, 9, ACCEPT);
     assertEquals(List.of(), results);
@@ -95,7 +95,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void memberKeepsRecordsWhenStateWriteFails() {
+  void recordsStayAcquiredByMemberWhenPersistingAcknowledgementFails() {
     acquire("a", 10, true);
     acknowledge("a", 0, 9, ACCEPT);
     partition.onWritten(ErrorCode.UNKNOWN_SERVER_ERROR, nowMs);

@@ -11,7 +11,7 @@ final class SimulatedSharePartitionLog {
   private final Random random;
   private final List<ShareFetchBatchRange> batches = new ArrayList<>();
 
-  /** The offsets that must be delivered. */
+  /** The offsets of the records that must be delivered to the share group. */
   final Set<Long> records = new HashSet<>();
 
   long end;

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ShareGroupStateTopicPrunerTest {
   @Test
-  @SuppressWarnings("NullAway") // Deleting records does not use the coordinator runtime.
+  // The pruner gets a null coordinator runtime, because deleting records does not use it.
+  @SuppressWarnings("NullAway")
   void logsFailedDeletionAsWarning(@TempDir Path directory) throws Exception {
     try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory);
         BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
@@ -20,7 +21,7 @@ class ShareGroupStateTopicPrunerTest {
           new ShareGroupStateTopicPruner(null, partitions.table(), partition.lane(), 1000);
 
       pruner.delete(partition, 0, 5);
-      // The append runs on the partition's lane after the deletion.
+      // Append a record only to wait for the deletion, which was queued earlier on the same lane.
       LeaderPartitionsFixture.append(partition);
 
       lines.assertOne("WARN", "__share_group_state", "partition=0 error=OFFSET_OUT_OF_RANGE");

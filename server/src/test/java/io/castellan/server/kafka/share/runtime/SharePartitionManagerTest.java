@@ -158,8 +158,8 @@ class SharePartitionManagerTest {
   }
 
   /**
-   * The first woken fetch may be satisfied by other partitions and never acquire the released
-   * records.
+   * Released records wake only one waiting share fetch. That fetch may get its records from other
+   * partitions instead, so a second fetch must then be woken.
    */
   @Test
   void wakesSecondWaitingFetchWhenFirstDoesNotAcquireReleasedRecords() throws Exception {

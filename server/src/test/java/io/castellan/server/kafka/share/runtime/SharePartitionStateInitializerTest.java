@@ -15,7 +15,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Tests the initialization of a share partition whose stored state has a higher epoch. */
+/**
+ * Tests initializing a share partition when the share coordinator already has state for it with a
+ * higher state epoch than the request's.
+ */
 class SharePartitionStateInitializerTest {
   private static final TopicIdPartition PARTITION = new TopicIdPartition(new Uuid(1, 2), 0);
 
@@ -68,7 +71,7 @@ class SharePartitionStateInitializerTest {
   }
 
   @Test
-  void keepsStateInitializedByLaterRequestOfSameGroup() {
+  void doesNotResetShareStateThatSameGroupAlreadyInitializedWithHigherEpoch() {
     initialize((group, callback) -> callback.accept(5));
 
     assertEquals(List.of(), operations);

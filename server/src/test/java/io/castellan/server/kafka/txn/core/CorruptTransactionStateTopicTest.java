@@ -73,7 +73,10 @@ class CorruptTransactionStateTopicTest {
     return simulator.records();
   }
 
-  /** Sends every kind of request and acknowledges all markers while time advances. */
+  /**
+   * Sends every kind of request to the coordinator shard and acknowledges all its transaction
+   * markers, while advancing the clock.
+   */
   private void exercise(TransactionCoordinatorShard shard) {
     sent.clear();
     ArrayDeque<CoordinatorEffects> pendingEffects = new ArrayDeque<>();

@@ -59,8 +59,8 @@ final class SimulatedTxnPartition {
       return TxnMarkerOutcome.COORDINATOR_FENCED;
     }
     if (marker.bumpsEpoch() && marker.epoch() == producer.epoch && !producer.open.isEmpty()) {
-      // KIP-1228: this is a late duplicate marker. The open records have the marker's bumped epoch,
-      // so they belong to the next transaction.
+      // KIP-1228: ignore this late duplicate marker. The open transaction's records already have
+      // the epoch that the marker bumped to, so they belong to the next transaction.
       return TxnMarkerOutcome.DONE;
     }
     producer.epoch = marker.epoch();

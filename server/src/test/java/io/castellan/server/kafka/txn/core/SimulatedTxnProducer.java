@@ -46,18 +46,18 @@ final class SimulatedTxnProducer {
   private boolean committing;
 
   /**
-   * With transaction V2, the number of the current transaction's partitions that the coordinator
-   * has already added.
+   * How many of the current transaction's partitions the coordinator has added so far. Used only
+   * with transaction V2.
    */
   private int added;
 
   private String value = "";
   private List<TopicPartition> chosen = List.of();
 
-  /** The partitions to which each value was written. */
+  /** Maps each record value to the partitions to which it was written. */
   final Map<String, List<TopicPartition>> written = new HashMap<>();
 
-  /** The outcome of each value's transaction. */
+  /** Maps each record value to the outcome of the transaction that wrote it. */
   final Map<String, Outcome> outcomes = new HashMap<>();
 
   SimulatedTxnProducer(TxnCoordinatorSimulator simulator, String id, String name, boolean usesV2) {
@@ -77,7 +77,10 @@ final class SimulatedTxnProducer {
     return phase == Phase.READY || phase == Phase.FENCED;
   }
 
-  /** Takes the next step, or occasionally times out and retries the last request. */
+  /**
+   * Advances the simulated producer by one action. While it awaits a response it usually does
+   * nothing, but occasionally times out and retries the request.
+   */
   void step() {
     if (waiting && simulator.random.nextInt(20) > 0) {
       return;
@@ -214,7 +217,10 @@ final class SimulatedTxnProducer {
     };
   }
 
-  /** Sends a request. With transaction V2 it may be delayed until long after its retry. */
+  /**
+   * Sends a request to the coordinator. With transaction V2, the simulator may delay the request so
+   * that it arrives long after the producer has retried it.
+   */
   private void send(TxnCoordinatorSimulator.ShardAction request) {
     if (usesV2) {
       simulator.submitUnreliably(request);
@@ -224,7 +230,8 @@ final class SimulatedTxnProducer {
   }
 
   /**
-   * Returns whether a request succeeded. Otherwise it is retried, unless the producer is fenced.
+   * Returns whether a request succeeded. A failed request is retried later, unless the error means
+   * that the producer is fenced.
    */
   private boolean handleResult(ErrorCode error) {
     switch (error) {
