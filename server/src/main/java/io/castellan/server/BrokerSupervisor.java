@@ -71,9 +71,10 @@ final class BrokerSupervisor implements AutoCloseable {
     try {
       broker = brokerStarter.start(logDirFailureCallback(attempt));
     } catch (Exception e) {
-      // Retry only after a disk failure, which is a StorageException with a cause. One without a
-      // cause reports another problem, such as a directory that belongs to another broker. If all
-      // log directories are already offline, any exception counts as a disk failure.
+      // Retry the broker's startup only after a disk failure. A StorageException indicates a disk
+      // failure only if it has a cause; otherwise it reports a problem such as a directory that
+      // belongs to another broker. If all log directories are already offline, any exception counts
+      // as a disk failure.
       if (!failed && (!(e instanceof StorageException) || e.getCause() == null)) {
         throw e;
       }
@@ -104,7 +105,10 @@ final class BrokerSupervisor implements AutoCloseable {
     }
   }
 
-  /** Schedules the next start attempt. Called on the lane, or before the lane has started. */
+  /**
+   * Schedules the next attempt to start the broker. Called on the supervisor's lane, or by the
+   * starting thread before that lane runs.
+   */
   private void scheduleRestart(String reason) {
     failed = true;
     attempt++;

@@ -34,7 +34,10 @@ public final class Castellan {
   private static final int EXIT_FAILED = 1;
   private static final int EXIT_CONFIG = 2;
 
-  /** Time allowed for an interrupted startup to close what it has opened. */
+  /**
+   * The time that the shutdown hook waits for an interrupted startup to close the components it has
+   * already started.
+   */
   private static final int STARTUP_ABORT_TIMEOUT_SECONDS = 30;
 
   /**
@@ -138,12 +141,13 @@ public final class Castellan {
       }
       throw e;
     } finally {
-      // Notify the shutdown hook that there is no node to close. If startup succeeded, the future
-      // already holds the node and this call has no effect.
+      // If startup failed, this tells the shutdown hook that there is no server to close. If
+      // startup succeeded, the future is already complete and this call has no effect.
       started.complete(Optional.empty());
     }
     if (interrupted.get()) {
-      // Startup completed despite the interrupt, so the shutdown hook closes the node.
+      // Startup completed even though the shutdown hook interrupted it. Return, and let the hook
+      // close the server.
       return;
     }
     Path ready = readyFile();
@@ -214,7 +218,10 @@ public final class Castellan {
     }
   }
 
-  /** Waits for startup to finish and returns the node, or null if there is none to close. */
+  /**
+   * Waits for startup to finish and returns the running server, or null if startup failed, was
+   * interrupted or did not finish in time.
+   */
   private static @Nullable Node awaitStartup(
       Logger log, CompletableFuture<Optional<Node>> started) {
     try {

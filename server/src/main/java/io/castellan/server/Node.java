@@ -175,8 +175,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Returns how the broker connects to ZooKeeper: in process if zookeeper.connect names only the
-   * server in this process, otherwise over TCP. The same client is used for both.
+   * Chooses the transport for the broker's ZooKeeper client. The client connects in process if
+   * zookeeper.connect names only the ZooKeeper server in this JVM, and over TCP otherwise.
    */
   private ZkServerAddressesAndTransport zkServers(
       NettyTransport transport, ZooKeeperConnect connect) {

@@ -21,7 +21,7 @@ final class StartupSummary {
   private final List<String> lines = new ArrayList<>();
 
   /**
-   * Adds the lines for a ZooKeeper server.
+   * Adds the ZooKeeper server's addresses and data directories to the startup summary.
    *
    * @param address the bound client address, which equals {@code secureAddress} if there is no
    *     plaintext port
@@ -36,8 +36,9 @@ final class StartupSummary {
     if (secureAddress != null) {
       addresses.add(describe(secureAddress) + " with TLS");
     }
-    // An ensemble member finishes startup without waiting for a leader election, so the message
-    // says that clients can connect only while there is a quorum.
+    // A ZooKeeper ensemble member finishes startup without waiting for a leader election. Its
+    // startup log line therefore says that clients can connect only while the ensemble has a
+    // quorum.
     String condition = config.ensemble() == null ? "" : " while the ensemble has a quorum";
     lines.add("ZooKeeper clients can connect to " + addresses + condition);
 
@@ -50,7 +51,7 @@ final class StartupSummary {
   }
 
   /**
-   * Adds the lines for a broker.
+   * Adds the broker's addresses and log directories to the startup summary.
    *
    * @param broker the running broker, or null if its log directories have failed
    */

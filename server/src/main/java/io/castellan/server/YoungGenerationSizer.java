@@ -12,36 +12,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enlarges the serial collector's young generation once the server is busy. Owned by the main
- * thread, which is idle after startup.
+ * Enlarges the young generation of the JVM's serial garbage collector once the server is busy.
+ * Owned by the main thread, which is idle after startup.
  *
- * <p>The serial collector sizes the heap by live data and ignores how often it runs. A broker has
- * little live data, so eden stays small and even a modest load causes frequent stop-the-world
- * pauses. A large eden from the start would be resident in idle servers too.
+ * <p>The serial collector sizes the heap by the amount of live data, regardless of how often
+ * collections occur. A broker has little live data, so eden stays small and even a modest load
+ * causes frequent stop-the-world pauses. Starting with a large eden instead would waste memory on
+ * idle servers.
  *
- * <p>The young generation is resized only after a full collection, to half the size of the old
- * generation, which in turn is sized by {@code MinHeapFreeRatio}. That flag is therefore raised for
- * one full collection. The added old generation space is not resident until it is used.
+ * <p>The JVM resizes the young generation only after a full collection, to half the size of the old
+ * generation. The old generation's size depends on {@code MinHeapFreeRatio}. This class therefore
+ * raises that flag, triggers one full collection and restores the flag. The added old generation
+ * space takes no physical memory until it is used.
  */
 final class YoungGenerationSizer {
-  /** Interval between calls of {@link #adjust}. */
+  /**
+   * The interval at which {@link #adjust} checks whether the young generation needs to be enlarged.
+   */
   static final int INTERVAL_SECONDS = 10;
 
   private static final Logger log = LoggerFactory.getLogger(YoungGenerationSizer.class);
 
-  /** Number of young collections per interval at which the server counts as busy. */
+  /**
+   * The young generation is enlarged if at least this many young garbage collections occur within
+   * {@link #INTERVAL_SECONDS}.
+   */
   private static final int BUSY_COLLECTIONS = 5;
 
   /**
-   * The old generation size to aim for. The JVM derives the young generation's size from it, which
-   * gives an eden of about 38 MB.
+   * The target size of the JVM's old generation when the heap is enlarged. The JVM sizes the young
+   * generation in proportion to the old one, so this target gives an eden of about 38 MB.
    */
   private static final long TARGET_OLD_GEN_BYTES = 96 << 20;
 
   /**
-   * Number of consecutive failed resize attempts after which the sizer gives up. An attempt can
-   * fail because garbage in the old generation counts as live, or because the JVM skips a requested
-   * collection while native code holds an array.
+   * The number of consecutive failed attempts to enlarge the young generation after which no more
+   * are made. An attempt can fail because garbage in the old generation counts as live, or because
+   * the JVM skips a requested collection while native code holds an array.
    */
   private static final int MAX_ATTEMPTS = 3;
 
@@ -49,7 +56,10 @@ final class YoungGenerationSizer {
   private static final String MIN_FREE = "MinHeapFreeRatio";
   private static final String MAX_FREE = "MaxHeapFreeRatio";
 
-  /** If the operator sets any of these flags, the heap is not resized. */
+  /**
+   * The JVM flags that control heap sizing. If the operator has set any of them, Castellan does not
+   * resize the young generation.
+   */
   private static final List<String> SIZING_FLAGS =
       List.of("NewSize", "MaxNewSize", "NewRatio", MIN_FREE, MAX_FREE);
 
@@ -65,7 +75,10 @@ final class YoungGenerationSizer {
     this.collections = collector.getCollectionCount();
   }
 
-  /** Returns a sizer for this JVM, or null if it does not use the serial collector. */
+  /**
+   * Returns a young generation sizer for this JVM, or null if the JVM does not use the serial
+   * garbage collector.
+   */
   static @Nullable YoungGenerationSizer ofSerialCollector() {
     return ManagementFactory.getGarbageCollectorMXBeans().stream()
         .filter(collector -> collector.getName().equals("Copy"))
@@ -75,9 +88,9 @@ final class YoungGenerationSizer {
   }
 
   /**
-   * Enlarges the young generation if it is small and was collected too often since the last call.
-   * This may be needed repeatedly, because the JVM's own full collections gradually shrink it
-   * again.
+   * Enlarges the young generation if it is small and has been garbage-collected too often since the
+   * last call. This may be needed repeatedly, because the JVM's own full collections gradually
+   * shrink the young generation again.
    *
    * @return false if resizing is not possible and no more calls are needed
    */
@@ -109,7 +122,7 @@ final class YoungGenerationSizer {
     long freePercent = 100 - Math.max(1, 100 * maxLiveBytes / TARGET_OLD_GEN_BYTES);
     String originalMin = flags.getVMOption(MIN_FREE).getValue();
     String originalMax = flags.getVMOption(MAX_FREE).getValue();
-    // The JVM rejects a MinHeapFreeRatio above MaxHeapFreeRatio.
+    // Raise MaxHeapFreeRatio first, because the JVM rejects a MinHeapFreeRatio that exceeds it.
     flags.setVMOption(MAX_FREE, "100");
     flags.setVMOption(MIN_FREE, Long.toString(freePercent));
     long edenBefore = edenBytes();

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the main program in a separate process. */
+/** Tests Castellan's main program by running it in a separate process. */
 class CastellanTest {
   private static final int TIMEOUT_SECONDS = 60;
 
@@ -116,7 +116,7 @@ class CastellanTest {
    * systemd.
    */
   @Test
-  void zooKeeperKeepsServingAfterBrokerFailureAndLaterExitCodeIsNonZero() throws Exception {
+  void brokerStartupFailureLeavesZooKeeperRunningAndShutdownExitsWithCode1() throws Exception {
     int port = FreePorts.free();
     Files.createDirectory(directory.resolve("zookeeper"));
     Files.writeString(directory.resolve("zookeeper/myid"), "1");

@@ -48,7 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests where a broker reads its ACLs from and which authorization decisions it logs. */
-@SuppressWarnings("try") // try-with-resources only keeps the server running
+// Each server is opened in a try-with-resources block but need not be referenced inside it.
+@SuppressWarnings("try")
 @Timeout(90)
 class KafkaAclAuthorizerIntegrationTest {
   private static final String ONLY_ALICE = acl("User:alice", "All");
@@ -128,7 +129,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void logsAuthorizationDenialOnlyWhenItFailsTheRequest() throws Exception {
+  void logsAuthorizationDenialOnlyIfDenialCausesRequestToFail() throws Exception {
     create(zk, "/kafka-acl/Cluster/kafka-cluster", acl("User:ANONYMOUS", "ClusterAction"), OPEN);
     create(zk, "/kafka-acl/Topic/own", acl("User:ANONYMOUS", "Create"), OPEN);
     create(zk, "/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
@@ -164,8 +165,8 @@ class KafkaAclAuthorizerIntegrationTest {
               Map.of(new ConfigResource(ConfigResource.Type.BROKER, "1"), List.of(set)))
           .all()
           .get();
-      // The last line that the broker logs for a config update contains "perBrokerKeys", so collect
-      // the lines before it as warnings.
+      // Collect the warnings that the config update logs. They come before the update's final log
+      // line, which is recognized by the text "perBrokerKeys".
       for (String line = next(lines); !line.contains("perBrokerKeys=["); line = next(lines)) {
         warnings.add(line);
       }

@@ -30,7 +30,8 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@SuppressWarnings("try") // try-with-resources only keeps the server running
+// Each server is opened in a try-with-resources block but need not be referenced inside it.
+@SuppressWarnings("try")
 class NodeTest {
   @TempDir Path directory;
 
@@ -252,7 +253,10 @@ class NodeTest {
     }
   }
 
-  /** Returns the config of a one-member ensemble. The first port is the client port. */
+  /**
+   * Returns the config of a one-member ZooKeeper ensemble. The array holds its client, quorum and
+   * election ports, in that order.
+   */
   private ZooCfg onlyMember(int[] ports) throws IOException {
     Path data = Files.createDirectories(directory.resolve("member"));
     Files.writeString(data.resolve("myid"), "1");
@@ -276,8 +280,8 @@ class NodeTest {
   }
 
   /**
-   * Returns the config of one member of a two-member ensemble. The first two ports are the client
-   * ports.
+   * Returns the config of one member of a two-member ZooKeeper ensemble. The array holds both
+   * members' client ports, followed by the quorum and election ports of each member.
    */
   private ZooCfg member(int id, int[] ports) throws IOException {
     Path data = Files.createDirectory(directory.resolve("member-" + id));

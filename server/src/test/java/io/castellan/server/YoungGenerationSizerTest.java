@@ -9,7 +9,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs each case in its own JVM, because the sizer changes that JVM's heap. */
+/**
+ * Tests the resizing of the young generation. Each test starts its own JVM, because resizing
+ * changes the heap of the JVM that it runs in.
+ */
 @Timeout(60)
 class YoungGenerationSizerTest {
   private static final String SERIAL = "-XX:+UseSerialGC";
@@ -36,7 +39,7 @@ class YoungGenerationSizerTest {
   }
 
   @Test
-  void givesUpWhenExplicitGcIsDisabled() throws Exception {
+  void stopsTryingToGrowEdenWhenExplicitGcIsDisabled() throws Exception {
     assertEquals("ended same", runInNewJvm(0, 100, SERIAL, "-XX:+DisableExplicitGC"));
   }
 

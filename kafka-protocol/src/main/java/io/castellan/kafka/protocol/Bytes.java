@@ -72,7 +72,10 @@ public final class Bytes {
     return Arrays.hashCode(bytes);
   }
 
-  /** Returns only the size, to keep tokens and assignments out of logs. */
+  /**
+   * Returns a string that shows only the number of bytes, so that contents such as SASL tokens and
+   * member assignments never reach the logs.
+   */
   @Override
   public String toString() {
     return "Bytes[" + bytes.length + "]";

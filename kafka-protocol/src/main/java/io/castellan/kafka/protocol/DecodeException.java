@@ -27,8 +27,8 @@ public final class DecodeException extends RuntimeException {
   }
 
   private DecodeException(String path, String detail, @Nullable DecodeException cause) {
-    // Only the original exception records a stack trace. A copy that prepends a field name to the
-    // path keeps the original as its cause.
+    // Record a stack trace only if there is no cause. An exception with a cause is just a copy of
+    // that cause with a longer field path, and the cause already has the stack trace.
     super(path.isEmpty() ? detail : path + ": " + detail, cause, false, cause == null);
     this.path = path;
     this.detail = detail;
@@ -60,7 +60,10 @@ public final class DecodeException extends RuntimeException {
     return path;
   }
 
-  /** Returns the message without the field path: the value found and the value expected. */
+  /**
+   * Returns the exception message without the field path, leaving only the value that was found and
+   * the value that was expected.
+   */
   public String detail() {
     return detail;
   }

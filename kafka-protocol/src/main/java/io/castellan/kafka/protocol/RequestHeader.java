@@ -84,8 +84,9 @@ public record RequestHeader(
     }
     String clientId = in.readCharSequence(length, StandardCharsets.UTF_8).toString();
     if (ByteBufUtil.utf8Bytes(clientId) > Short.MAX_VALUE) {
-      // Each invalid UTF-8 byte was decoded as U+FFFD, which encodes to three bytes, so this client
-      // id would be too long to serialize again.
+      // The client id contained invalid UTF-8. Each invalid byte was decoded as U+FFFD, which
+      // encodes to three bytes, so the id would now exceed the 32767-byte string limit if it were
+      // serialized again.
       throw new DecodeException("invalid client id: " + length + " bytes (expected: UTF-8)");
     }
     return clientId;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public interface DelegationTokenLookup {
-  /** A lookup that finds no tokens. */
+  /** A delegation token lookup that never finds a token. */
   DelegationTokenLookup NONE = (tokenId, hash) -> null;
 
   /**
@@ -19,6 +19,9 @@ public interface DelegationTokenLookup {
    */
   record TokenCredential(String owner, ScramCredential credential, long lifetimeMs) {}
 
-  /** Returns the token with this id, or null. */
+  /**
+   * Returns the SCRAM credential of the delegation token with the given id, or null if there is no
+   * such token.
+   */
   @Nullable TokenCredential find(String tokenId, ScramHash hash);
 }

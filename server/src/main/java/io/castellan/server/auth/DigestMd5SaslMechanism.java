@@ -61,7 +61,10 @@ public final class DigestMd5SaslMechanism implements SaslServerMechanism {
     return new JdkSaslServerExchange(server);
   }
 
-  /** Handles the JDK mechanism's callbacks for one exchange. */
+  /**
+   * Handles the callbacks of the JDK's DIGEST-MD5 server, such as the password lookup, while one
+   * client authenticates.
+   */
   private static final class ServerCallbackHandler implements CallbackHandler {
     private final Map<String, String> users;
     private final UnaryOperator<String> nameMapper;

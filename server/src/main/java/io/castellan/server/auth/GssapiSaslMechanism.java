@@ -51,7 +51,8 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
   }
 
   /**
-   * Logs in with the given JAAS section, and accepts only certain clients.
+   * Performs the server's Kerberos login with the given JAAS section, and returns a mechanism that
+   * accepts only the client principals that pass {@code allowed}.
    *
    * @param allowed tests whether an authenticated principal is accepted
    */
@@ -100,7 +101,10 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
     }
   }
 
-  /** Runs an exchange as the server's Kerberos subject, which holds its key. */
+  /**
+   * Wraps the server side of a SASL authentication so that each step runs as the JAAS subject that
+   * holds the server's Kerberos key.
+   */
   private final class Exchange implements SaslServerExchange {
     private final SaslServerExchange exchange;
 

@@ -226,8 +226,8 @@ final class JaasParser {
   }
 
   /**
-   * Decodes a token as UTF-8, as the JDK does for a JAAS file and as clients do for their
-   * passwords.
+   * Decodes a name or value from the JAAS text as UTF-8. The JDK reads JAAS files as UTF-8, and
+   * clients encode their passwords in UTF-8.
    */
   private String asJdkReads(String token) {
     String decoded = file == null ? token : file.lines().get(line - 1).readAs(UTF_8, token);
@@ -314,9 +314,9 @@ final class JaasParser {
   }
 
   /**
-   * Returns whether the text in this range is {@code true} or {@code false}. A no-break space or
-   * full-width semicolon ends a boolean value, but may be part of any other value, such as a
-   * password.
+   * Returns whether the text in this range is {@code true} or {@code false}. The parser needs this
+   * to find the end of an unquoted value: a no-break space or full-width semicolon terminates a
+   * boolean, but can be part of any other value, such as a password.
    */
   private boolean isBoolean(int from, int to) {
     return to - from <= "false".length() && text.substring(from, to).matches("(?i)true|false");

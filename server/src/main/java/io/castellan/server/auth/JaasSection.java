@@ -31,8 +31,8 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
   private static final Logger log = LoggerFactory.getLogger(JaasSection.class);
 
   /**
-   * Warnings already logged. The file is read once per listener and mechanism, but each warning is
-   * logged once.
+   * The JAAS warnings that have already been logged. This set prevents duplicates, because the JAAS
+   * file is read again for every listener and SASL mechanism.
    */
   private static final Set<String> LOGGED_WARNINGS = ConcurrentHashMap.newKeySet();
 
@@ -43,7 +43,10 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
    * @param options the module's options, which may include passwords
    */
   public record Module(String className, Map<String, String> options) {
-    /** Omits the option values, which may be passwords. */
+    /**
+     * Returns the login module's class name and option names. Option values are omitted because
+     * they may be passwords.
+     */
     @Override
     public String toString() {
       return className + options.keySet();
@@ -211,7 +214,10 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
     return modules.stream().anyMatch(module -> module.className().equals(className));
   }
 
-  /** Omits the option values, which may be passwords. */
+  /**
+   * Returns the JAAS section's name and login modules. Option values are omitted because they may
+   * be passwords.
+   */
   @Override
   public String toString() {
     return name + modules;

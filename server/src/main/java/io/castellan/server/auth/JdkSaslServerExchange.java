@@ -4,7 +4,10 @@ import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
 
-/** A server exchange backed by the JDK's {@code SaslServer}. Owned by its connection. */
+/**
+ * The server side of one SASL authentication, backed by the JDK's {@code SaslServer}. Owned by its
+ * connection.
+ */
 final class JdkSaslServerExchange implements SaslServerExchange {
   private final SaslServer server;
 

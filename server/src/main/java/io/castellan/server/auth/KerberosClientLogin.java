@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The client side of a GSSAPI login, using the JDK and a keytab. Thread-safe.
  *
- * <p>Contacts the KDC on the caller's thread: for a new ticket-granting ticket before the current
- * one expires, and for one service ticket per server during that ticket's lifetime.
+ * <p>KDC requests run on the caller's thread. The login requests a new ticket-granting ticket
+ * shortly before the current one expires. It also requests one service ticket for each server, once
+ * per ticket-granting ticket.
  */
 public final class KerberosClientLogin implements SaslClientLogin {
   private static final String NAME = "GSSAPI";
@@ -83,7 +84,10 @@ public final class KerberosClientLogin implements SaslClientLogin {
     return NAME + " with JAAS section " + section.name();
   }
 
-  /** Runs a client exchange as the Kerberos subject that holds the tickets. */
+  /**
+   * Wraps the client side of a SASL authentication so that each step runs as the JAAS subject that
+   * holds the Kerberos tickets.
+   */
   private record KerberosClientExchange(KerberosSubject subject, ClientExchange delegate)
       implements ClientExchange {
     @Override

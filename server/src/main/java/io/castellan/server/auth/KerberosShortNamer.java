@@ -32,7 +32,10 @@ public final class KerberosShortNamer {
     this.defaultRealm = defaultRealm;
   }
 
-  /** One mapping rule. A null format means {@code DEFAULT}. */
+  /**
+   * One {@code auth_to_local} rule that maps a Kerberos principal to a short name. The {@code
+   * DEFAULT} rule is represented by a null {@code format}.
+   */
   private record Rule(
       int parts,
       @Nullable String format,

@@ -60,7 +60,8 @@ record KerberosSubject(Subject subject, String principal) {
   }
 
   /** Runs an action that needs the subject's keys or tickets. */
-  // Subject.doAs works on JDK 17 and later; its replacement, callAs, requires JDK 18.
+  // The deprecated Subject.doAs is used because Castellan supports JDK 17, and the replacement,
+  // callAs, requires JDK 18.
   @SuppressWarnings("removal")
   <T extends @Nullable Object> T doAs(PrivilegedExceptionAction<T> action) throws SaslException {
     try {

@@ -52,13 +52,13 @@ public record PasswordSaslClientLogin(
     }
   }
 
-  /** Omits the password. */
+  /** Returns the SASL mechanism and user name, but never the password. */
   @Override
   public String toString() {
     return mechanism + " as " + user;
   }
 
-  /** A client exchange backed by the JDK's {@code SaslClient}. */
+  /** The client side of one SASL authentication, backed by the JDK's {@code SaslClient}. */
   static final class JdkClientExchange implements ClientExchange {
     private static final byte[] EMPTY_TOKEN = {};
 

@@ -23,7 +23,10 @@ public final class PlainSaslMechanism implements SaslServerMechanism {
     this.users = Map.copyOf(users);
   }
 
-  /** Returns the token that a client sends to authenticate. */
+  /**
+   * Returns the SASL PLAIN message that a client sends to authenticate with the given user name and
+   * password.
+   */
   public static byte[] token(String user, String password) {
     return ("\0" + user + "\0" + password).getBytes(StandardCharsets.UTF_8);
   }

@@ -7,7 +7,7 @@ package io.castellan.server.auth;
  * @param name the name within that type
  */
 public record Principal(String type, String name) {
-  /** The type of all authenticated principals. */
+  /** The principal type of every authenticated client. */
   public static final String USER = "User";
 
   /** The principal of an unauthenticated client. */

@@ -35,7 +35,7 @@ public interface SaslServerExchange extends AutoCloseable {
     return false;
   }
 
-  /** Disposes of the state of the exchange. */
+  /** Releases the resources of this SASL authentication. */
   @Override
   void close();
 }

@@ -8,7 +8,7 @@ public interface SaslServerMechanism {
   String name();
 
   /**
-   * Starts an exchange with one client.
+   * Starts the SASL authentication of one client.
    *
    * @throws SaslException if the server side cannot be initialized
    */

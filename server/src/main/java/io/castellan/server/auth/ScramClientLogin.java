@@ -39,7 +39,7 @@ public record ScramClientLogin(ScramHash hash, String user, String password)
     return new Exchange(Base64.getEncoder().encodeToString(nonce));
   }
 
-  /** Omits the password. */
+  /** Returns the SASL mechanism and user name, but never the password. */
   @Override
   public String toString() {
     return mechanism() + " as " + user;

@@ -57,7 +57,7 @@ public record ScramCredential(byte[] salt, byte[] storedKey, byte[] serverKey, i
         + iterations;
   }
 
-  /** Omits all fields, which are secret. */
+  /** Returns a placeholder string, because all fields of a SCRAM credential are secret. */
   @Override
   public String toString() {
     return "ScramCredential[hidden]";

@@ -35,7 +35,7 @@ public final class ScramSaslMechanism implements SaslServerMechanism {
     this(hash, credentials, DelegationTokenLookup.NONE);
   }
 
-  /** Creates a mechanism that also accepts delegation tokens. */
+  /** Creates a SCRAM mechanism that accepts delegation tokens as well as user passwords. */
   public ScramSaslMechanism(
       ScramHash hash,
       Function<String, @Nullable ScramCredential> credentials,

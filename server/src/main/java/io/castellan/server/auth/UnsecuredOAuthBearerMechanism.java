@@ -47,7 +47,8 @@ public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism 
   /**
    * Creates the mechanism.
    *
-   * @param section its {@code unsecuredValidator…} options define what a token must contain
+   * @param section the JAAS section whose {@code unsecuredValidator…} options define what a token
+   *     must contain
    * @throws IllegalArgumentException naming the invalid option
    */
   public UnsecuredOAuthBearerMechanism(JaasSection section, InstantSource clock) {

@@ -25,7 +25,7 @@ public sealed interface Allowed {
   /** Returns why the value is invalid, or null if it is valid. */
   @Nullable String objection(Object value);
 
-  /** Accepts any value of the key's type. */
+  /** Accepts any value of the config key's type. */
   record Any() implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -44,7 +44,8 @@ public sealed interface Allowed {
     @Override
     public @Nullable String objection(Object value) {
       double number = ((Number) value).doubleValue();
-      // BigDecimal cannot represent NaN or an infinity.
+      // Handle NaN and the infinities first, because the comparison below uses BigDecimal, which
+      // cannot represent them.
       if (Double.isNaN(number) || number == Double.NEGATIVE_INFINITY) {
         return "Value must be at least " + min;
       }
@@ -65,7 +66,10 @@ public sealed interface Allowed {
     }
   }
 
-  /** Accepts one of the given words. For a list, every element must match. */
+  /**
+   * Accepts a config value that is one of the given words. If the value is a list, every element
+   * must be one of the words.
+   */
   record OneOf(List<String> words, boolean anyCase) implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -80,7 +84,7 @@ public sealed interface Allowed {
     }
   }
 
-  /** Accepts a non-empty string or list. */
+  /** Accepts a config value that is a non-empty string or list. */
   record NonEmpty() implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -89,7 +93,7 @@ public sealed interface Allowed {
     }
   }
 
-  /** Accepts text that matches a pattern. */
+  /** Accepts a config value that matches a regular expression. */
   record Shaped(Pattern pattern, String expectation) implements Allowed {
     @Override
     public @Nullable String objection(Object value) {
@@ -101,7 +105,10 @@ public sealed interface Allowed {
     }
   }
 
-  /** Parses the notation described on this interface. */
+  /**
+   * Parses a config key's valid values, such as {@code [1,...,9]} or {@code nonempty}. The Javadoc
+   * of this interface lists the notation.
+   */
   static Allowed parse(String notation) {
     return switch (notation) {
       case "-" -> new Any();

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 public final class AuthorizerZkConfig {
   private static final String PREFIX = "authorizer.";
 
-  /** The broker key that each authorizer key overrides. */
+  /**
+   * Maps each {@code authorizer.zookeeper.*} key to the broker's ZooKeeper config key that it
+   * overrides.
+   */
   static final Map<String, String> KEYS = keys();
 
   private AuthorizerZkConfig() {}

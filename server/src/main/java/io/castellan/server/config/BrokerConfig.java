@@ -129,9 +129,9 @@ public record BrokerConfig(
   }
 
   /**
-   * Returns a copy of this config that uses the chroot that Apache Kafka would read from the file,
-   * for example with a trailing comment as part of the path. Returns null if that chroot is the
-   * same as the one in {@link #zooKeeper}.
+   * Returns a copy of this config whose ZooKeeper chroot is parsed exactly as Apache Kafka parses
+   * it, so that a trailing comment on the zookeeper.connect line becomes part of the path. Returns
+   * null if the result would not differ from the chroot in {@link #zooKeeper}.
    */
   public @Nullable BrokerConfig withLiteralChroot() {
     ConfigFileDiagnostics diagnostics = settings.diagnostics();
@@ -155,7 +155,10 @@ public record BrokerConfig(
     return LiteralConfigParsingFallback.readMetaProperty(logs.dirs(), "cluster.id");
   }
 
-  /** Returns a copy of this config with no ZooKeeper connection timeout. */
+  /**
+   * Returns a copy of this config in which the broker waits indefinitely for its ZooKeeper
+   * connection.
+   */
   public BrokerConfig waitingForZooKeeper() {
     return new BrokerConfig(
         settings,
@@ -182,7 +185,7 @@ public record BrokerConfig(
         clients);
   }
 
-  /** Returns the warnings about this file's keys to log at startup. */
+  /** Returns the warnings about the keys in server.properties, which the broker logs at startup. */
   public KeyReport report() {
     return KeyReport.of(settings, listeners);
   }

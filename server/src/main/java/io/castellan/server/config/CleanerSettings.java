@@ -22,9 +22,10 @@ public record CleanerSettings(
   private static final long MIN_DEDUPE_BYTES_PER_THREAD = 1 << 20;
 
   /**
-   * Validates a dynamic update. As in Apache Kafka, the thread count may at most halve or double.
+   * Validates a dynamic update of {@code log.cleaner.threads}. As in Apache Kafka, the new count
+   * must be between half and double the current count.
    *
-   * @throws ConfigException with Apache Kafka's wording
+   * @throws ConfigException if the count is out of range, with the same message as in Apache Kafka
    */
   public static void checkChange(Settings before, Settings after) {
     int threads = of(after).threads;

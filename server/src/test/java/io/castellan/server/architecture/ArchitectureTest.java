@@ -70,18 +70,22 @@ class ArchitectureTest {
     }
   }
 
-  /** A class named {@code Example} in a package below {@code io.castellan}. */
+  /**
+   * The source of a sample class that violates an architecture rule. It is compiled as a class
+   * named {@code Example} in the given subpackage of {@code io.castellan}.
+   */
   record Example(String packageName, String body) {}
 
   @ParameterizedTest
   @MethodSource("rules")
-  void productionCodeFollowsRule(Rule rule) {
+  void productionCodeFollowsEveryArchitectureRule(Rule rule) {
     rule.check().because(rule.reason()).check(PRODUCTION);
   }
 
   @ParameterizedTest
   @MethodSource("rules")
-  void ruleRejectsViolation(Rule rule, @TempDir Path directory) throws IOException {
+  void eachArchitectureRuleRejectsSampleCodeThatViolatesIt(Rule rule, @TempDir Path directory)
+      throws IOException {
     assertTrue(rule.check().evaluate(compile(rule.violation(), directory)).hasViolation());
   }
 
@@ -181,8 +185,9 @@ class ArchitectureTest {
   }
 
   /**
-   * Returns the rules that keep the core packages, such as Zab and the controller logic, pure state
-   * machines. This makes simulation tests repeatable from a random seed.
+   * Returns the architecture rules that require packages such as Zab and the controller logic to be
+   * pure state machines. Pure state machines let a simulation test be replayed from its random
+   * seed.
    */
   private static List<Rule> coreRules() {
     DescribedPredicate<JavaClass> cores =

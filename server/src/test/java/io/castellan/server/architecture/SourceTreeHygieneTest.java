@@ -41,7 +41,7 @@ class SourceTreeHygieneTest {
   private static final Set<String> GENERATED_DIRS = Set.of("target", "conf", "data", "logs");
 
   @Test
-  void topLevelHasNoUnexpectedEntries() throws IOException {
+  void repositoryRootHasNoUnexpectedFilesOrDirectories() throws IOException {
     Set<String> found = new TreeSet<>();
     try (Stream<Path> entries = Files.list(ROOT)) {
       entries
@@ -111,7 +111,7 @@ class SourceTreeHygieneTest {
   }
 
   @Test
-  void fileScanIncludesJavaSourcesAndShellScripts() {
+  void hygieneChecksScanBothJavaSourcesAndShellScripts() {
     assertTrue(files().stream().anyMatch(file -> file.endsWith("SourceTreeHygieneTest.java")));
     assertTrue(files().stream().anyMatch(file -> file.endsWith("bin/castellan")));
   }

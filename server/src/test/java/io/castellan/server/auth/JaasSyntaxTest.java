@@ -36,7 +36,7 @@ class JaasSyntaxTest {
   @TempDir Path dir;
 
   @Test
-  void nonStandardSyntaxYieldsSameOptionsAsStandardJaasFile() throws IOException {
+  void toleratedSyntaxVariantsParseToSameOptionsAsStandardSyntax() throws IOException {
     JaasParser parser = JaasParser.ofFile(ConfigFileCharsetDecoder.of(CLEAN.getBytes(UTF_8)));
     parser.sections();
     assertEquals(
@@ -92,7 +92,7 @@ class JaasSyntaxTest {
   }
 
   @Test
-  void noBreakSpaceEndsUnquotedBooleanValue() throws IOException {
+  void nonBreakingSpaceTerminatesUnquotedBooleanOptionValue() throws IOException {
     String text = "KafkaServer { a.M required useKeyTab=true\u00a0storeKey=false；};";
 
     assertEquals(

@@ -94,8 +94,8 @@ public final class Metadata {
      * @param topicAuthorizedOperations a bit field of the client's authorized topic operations, or
      *     {@code Integer.MIN_VALUE} if not requested
      */
-    // This nested struct repeats the Metadata response's version range, because a topic entry is
-    // also serialized on its own, outside a response.
+    // This struct needs its own {@code @Versions} annotation, because a topic's metadata is also
+    // serialized separately from a Metadata response. The range must match that of the response.
     @Versions(last = 13, flexibleSince = 9)
     public record Topic(
         short errorCode,

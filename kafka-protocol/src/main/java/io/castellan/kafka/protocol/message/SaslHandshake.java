@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.schema.Api;
 import java.util.List;
 
 /**
- * Selects the SASL mechanism. Raw SASL tokens follow version 0; SaslAuthenticate requests follow
- * version 1.
+ * Selects the SASL mechanism. After a version 0 handshake, the client sends raw SASL tokens; after
+ * version 1, it wraps them in SaslAuthenticate requests.
  *
  * <p>API key 17, versions 0 to 1, never flexible. Sent by clients.
  */

@@ -141,8 +141,8 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Returns the frame's total size including the length prefix, or the prefix size if the length
-   * has not fully arrived.
+   * Returns the frame's total size, including its length prefix. If the prefix has not been fully
+   * received yet, returns the size of the prefix alone.
    */
   private int expectedFrameSize(ByteBuf partialFrame) {
     return partialFrame.readableBytes() < LENGTH_BYTES
@@ -150,7 +150,10 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
         : LENGTH_BYTES + checkedLength(partialFrame.getInt(partialFrame.readerIndex()));
   }
 
-  /** Grows the buffer by doubling, up to the size of the frame. */
+  /**
+   * Grows the buffer of a partially received frame by doubling its capacity, but never beyond the
+   * frame's size.
+   */
   private void ensureCapacity(ByteBuf partialFrame, int additionalBytes, int frameSize) {
     int needed = partialFrame.readableBytes() + additionalBytes;
     if (needed > partialFrame.capacity()) {
@@ -172,10 +175,11 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Schedules a check that discards the partial frame and fails the connection if the shared memory
-   * limit is still exceeded. May be called from any thread.
+   * Schedules a task on this connection's event loop that checks the memory limit for partially
+   * received frames, which all connections share. If the limit is still exceeded, the task discards
+   * this connection's partial frame and fails the connection. May be called from any thread.
    *
-   * @return false if the check could not be scheduled because the connection is gone
+   * @return false if the task could not be scheduled because the connection is gone
    */
   boolean scheduleLimitCheck() {
     ChannelHandlerContext ctx = context;

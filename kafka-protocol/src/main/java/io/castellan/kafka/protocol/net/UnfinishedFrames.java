@@ -21,8 +21,8 @@ public final class UnfinishedFrames {
   private final Set<KafkaFrameDecoder> decoders = ConcurrentHashMap.newKeySet();
 
   /**
-   * True from the time that a connection is selected for closing, because it holds the most memory,
-   * until its event loop has checked the memory limit again.
+   * True while a memory limit check is queued on the event loop of the connection that holds the
+   * most memory. That check closes the connection if the limit is still exceeded.
    */
   private final AtomicBoolean checkPending = new AtomicBoolean();
 
@@ -35,7 +35,7 @@ public final class UnfinishedFrames {
     this.maxBytes = maxBytes;
   }
 
-  /** Returns an instance with no limit. */
+  /** Returns an instance that does not limit the memory used by partially received frames. */
   public static UnfinishedFrames unbounded() {
     return new UnfinishedFrames(Long.MAX_VALUE);
   }
@@ -74,8 +74,9 @@ public final class UnfinishedFrames {
   }
 
   /**
-   * Checks the memory limit again on the event loop of the connection that was selected for
-   * closing, since its frame may have completed in the meantime.
+   * Checks whether partially received frames still exceed their memory limit. Runs on the event
+   * loop of the connection that was selected for closing, whose frame may have been completed since
+   * it was selected.
    *
    * @throws DecodeException if the connection must be closed
    */

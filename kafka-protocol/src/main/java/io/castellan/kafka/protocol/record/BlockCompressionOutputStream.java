@@ -19,7 +19,9 @@ abstract class BlockCompressionOutputStream extends OutputStream {
    */
   abstract void writeBlock(byte[] bytes, int length) throws IOException;
 
-  /** Writes the end of the frame, after the last block. */
+  /**
+   * Writes whatever the compression format requires after the last block, such as an end marker.
+   */
   abstract void writeEnd() throws IOException;
 
   @Override

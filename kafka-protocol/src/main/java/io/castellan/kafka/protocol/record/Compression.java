@@ -117,8 +117,9 @@ public enum Compression {
   }
 
   /**
-   * Returns a decompression stream like {@link #newInputStream(ByteBuf, int, int)}, for an entry
-   * with the given magic. LZ4 frames in magic 0 use a nonstandard header checksum (KAFKA-3160).
+   * Returns a decompression stream like {@link #newInputStream(ByteBuf, int, int)}, for the record
+   * format with the given magic. LZ4 frames in magic 0 use a nonstandard header checksum
+   * (KAFKA-3160).
    */
   public InputStream newInputStream(ByteBuf buffer, int index, int length, int magic)
       throws IOException {
@@ -152,8 +153,8 @@ public enum Compression {
   }
 
   /**
-   * Returns a compression stream like {@link #newOutputStream(ByteBuf, int)}, for an entry with the
-   * given magic. LZ4 frames in magic 0 use a nonstandard header checksum (KAFKA-3160).
+   * Returns a compression stream like {@link #newOutputStream(ByteBuf, int)}, for the record format
+   * with the given magic. LZ4 frames in magic 0 use a nonstandard header checksum (KAFKA-3160).
    */
   public OutputStream newOutputStream(ByteBuf out, int level, int magic) throws IOException {
     loadLibrary();

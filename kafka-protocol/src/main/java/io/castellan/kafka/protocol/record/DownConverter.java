@@ -15,13 +15,15 @@ import java.io.Closeable;
  * <p>Reusable across entries. Not thread-safe.
  */
 public final class DownConverter implements Closeable {
-  /** The result of converting one entry. */
+  /** The result of down-converting one record batch or legacy message. */
   public enum Outcome {
-    /** The entry was appended to the buffer in a format that the client supports. */
+    /** The records were appended to the output buffer in a format that the client supports. */
     CONVERTED,
-    /** The entry has no records to return to the client. */
+    /**
+     * The batch has no records to return to the client, for example because it is a control batch.
+     */
     NOTHING,
-    /** The entry is compressed with zstd, which the old formats do not support. */
+    /** The batch is compressed with zstd, which magic 0 and magic 1 do not support. */
     UNKNOWN_CODEC
   }
 
@@ -43,10 +45,11 @@ public final class DownConverter implements Closeable {
   }
 
   /**
-   * Down-converts an entry and appends it to a buffer.
+   * Down-converts one record batch or legacy message and appends the result to a buffer.
    *
-   * @param entry an iterator positioned at the entry
-   * @throws InvalidRecordException if the entry cannot be read, in which case nothing is appended
+   * @param entry an iterator positioned at the batch or message
+   * @throws InvalidRecordException if the batch or message cannot be read, in which case nothing is
+   *     appended
    */
   public Outcome convert(Records entry, ByteBuf out) throws InvalidRecordException {
     if (entry.magic() <= magic) {

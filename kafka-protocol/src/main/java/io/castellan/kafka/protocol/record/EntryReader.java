@@ -32,9 +32,10 @@ public final class EntryReader implements Closeable {
   }
 
   /**
-   * Positions the reader before the first record of the iterator's current entry.
+   * Positions the reader before the first record of the batch or legacy message that the given
+   * iterator points to.
    *
-   * @throws InvalidRecordException if the entry cannot be opened
+   * @throws InvalidRecordException if that batch or message cannot be opened
    */
   public EntryReader open(Records entry) throws InvalidRecordException {
     legacy = entry.magic() < RecordBatch.MAGIC;

@@ -50,7 +50,10 @@ public final class InvalidRecordException extends Exception {
     return kind;
   }
 
-  /** Returns the start of the entry or record, as a buffer index or a file position. */
+  /**
+   * Returns where the invalid batch, message or record starts, as a buffer index or a file
+   * position.
+   */
   public long position() {
     return position;
   }

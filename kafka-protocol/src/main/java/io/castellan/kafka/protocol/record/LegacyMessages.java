@@ -36,14 +36,14 @@ public final class LegacyMessages {
   private @Nullable ByteBuf buf;
   private int start;
 
-  /** Points this view at the entry that starts at the given absolute index. */
+  /** Points this view at the legacy message that starts at the given absolute index. */
   public LegacyMessages wrap(ByteBuf buffer, int index) {
     buf = buffer;
     start = index;
     return this;
   }
 
-  /** Returns the absolute buffer index at which the entry starts. */
+  /** Returns the absolute buffer index at which the legacy message starts. */
   public int index() {
     return start;
   }
@@ -53,7 +53,7 @@ public final class LegacyMessages {
     return buffer().getLong(start);
   }
 
-  /** Returns the size of the entry, including the offset and size fields. */
+  /** Returns the size of the legacy message in bytes, including its offset and size fields. */
   public int sizeInBytes() {
     return buffer().getInt(start + RecordBatch.LENGTH_OFFSET) + RecordBatch.LOG_OVERHEAD;
   }
@@ -74,7 +74,7 @@ public final class LegacyMessages {
     return codec == Compression.ZSTD ? null : codec;
   }
 
-  /** Returns whether the entry is a wrapper that contains a compressed message set. */
+  /** Returns whether this message is a wrapper that contains a compressed message set. */
   public boolean isCompressed() {
     return (buffer().getByte(start + ATTRIBUTES_OFFSET) & RecordBatch.CODEC_MASK) != 0;
   }
@@ -129,7 +129,8 @@ public final class LegacyMessages {
   }
 
   /**
-   * Verifies the checksum, and that the key and value fill the entry exactly.
+   * Verifies the message's checksum, and that its key and value lengths are consistent with its
+   * size.
    *
    * @throws InvalidRecordException with kind {@code CORRUPT} if either check fails
    */
@@ -157,7 +158,10 @@ public final class LegacyMessages {
     ensureValidLengths();
   }
 
-  /** Verifies that the key and value fill the entry exactly. */
+  /**
+   * Verifies that the key and value lengths are consistent with the message size, leaving no extra
+   * bytes.
+   */
   void ensureValidLengths() throws InvalidRecordException {
     ByteBuf b = buffer();
     int end = start + sizeInBytes();

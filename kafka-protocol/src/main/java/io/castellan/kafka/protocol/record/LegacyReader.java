@@ -57,10 +57,10 @@ public final class LegacyReader implements Closeable {
   }
 
   /**
-   * Positions the reader before the first record of an entry. The caller must have checked that the
-   * entry fits in its buffer.
+   * Positions the reader before the first record of a legacy message, which may be a compressed
+   * wrapper. The caller must have checked that the message fits in its buffer.
    *
-   * @throws InvalidRecordException if the entry is corrupt, is an invalid wrapper, or has an
+   * @throws InvalidRecordException if the message is corrupt, is an invalid wrapper, or has an
    *     invalid compression header
    */
   public LegacyReader open(LegacyMessages entry) throws InvalidRecordException {

@@ -98,7 +98,9 @@ public final class LegacySetBuilder {
     return count;
   }
 
-  /** Returns the bytes written so far, excluding data that the compressor still buffers. */
+  /**
+   * Returns the number of bytes written so far, excluding data that the compressor still buffers.
+   */
   public int sizeInBytes() {
     return out.writerIndex() - start;
   }

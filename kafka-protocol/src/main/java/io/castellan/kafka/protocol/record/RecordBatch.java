@@ -32,7 +32,7 @@ public final class RecordBatch {
   /** The position of the magic byte, which is the same in every format version. */
   public static final int MAGIC_OFFSET = 16;
 
-  /** The format version that this class reads. */
+  /** The magic value of the record batch format that this class reads. */
   public static final byte MAGIC = 2;
 
   /** The timestamp value that means "no timestamp". */

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  * memory.
  */
 public final class RecordReader implements Closeable {
-  /** Selects how much of each record the reader exposes. */
+  /**
+   * Selects whether the reader returns whole records or only their offsets, timestamps and sizes.
+   */
   public enum Depth {
     /** Exposes the key, value and headers as well as the record's metadata. */
     WHOLE,
@@ -300,8 +302,9 @@ public final class RecordReader implements Closeable {
   }
 
   /**
-   * Makes {@code size} bytes of record data available in the read window, starting at {@link
-   * #position}. Returns false if the batch has fewer bytes left.
+   * Ensures that {@code size} bytes of uncompressed record data are buffered, starting at {@link
+   * #position}, and decompresses more if necessary. Returns false if the batch has fewer bytes
+   * left.
    */
   private boolean ensureAvailable(int size) throws InvalidRecordException {
     if (end - position >= size) {

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Like the views that it returns, this class is reusable and not thread-safe.
  */
 public final class Records {
-  /** The size of an entry up to and including its magic byte. */
+  /**
+   * The number of bytes from the start of a record batch or legacy message up to and including its
+   * magic byte.
+   */
   private static final int HEADER_SIZE_UP_TO_MAGIC = RecordBatch.MAGIC_OFFSET + 1;
 
   private final RecordBatch batch = new RecordBatch();
@@ -35,12 +38,13 @@ public final class Records {
   private int size;
 
   /**
-   * Returns whether the first entry in the buffer's readable bytes is compressed, without
-   * validating it.
+   * Returns whether the first batch or legacy message in the buffer's readable bytes is compressed.
+   * The data is not validated.
    */
   public static boolean beginsCompressed(ByteBuf buffer) {
     if (buffer.readableBytes() < RecordBatch.ATTRIBUTES_OFFSET + Short.BYTES) {
-      return false; // The buffer is shorter than the smallest entry of any magic.
+      // The buffer is too short to hold a batch or message in any record format.
+      return false;
     }
     int at = buffer.readerIndex();
     int attributes =
@@ -50,12 +54,18 @@ public final class Records {
     return (attributes & RecordBatch.CODEC_MASK) != 0;
   }
 
-  /** Restarts the iteration over the buffer's readable bytes. */
+  /**
+   * Points this iterator at the buffer's readable bytes, positioned before the first batch or
+   * legacy message.
+   */
   public Records wrap(ByteBuf buffer) {
     return wrap(buffer, buffer.readerIndex(), buffer.readableBytes());
   }
 
-  /** Restarts the iteration over {@code length} bytes, starting at the absolute {@code index}. */
+  /**
+   * Points this iterator at the {@code length} bytes that start at the absolute {@code index},
+   * positioned before the first batch or legacy message.
+   */
   public Records wrap(ByteBuf buffer, int index, int length) {
     buf = buffer;
     regionStart = index;
@@ -66,11 +76,11 @@ public final class Records {
   }
 
   /**
-   * Advances to the next complete entry.
+   * Advances to the next complete batch or legacy message.
    *
-   * @return false at the end of the region or at a partial entry
-   * @throws InvalidRecordException with kind {@code CORRUPT} if the entry's size or magic is
-   *     invalid
+   * @return false if no bytes remain, or if the remaining bytes hold only part of a batch or
+   *     message
+   * @throws InvalidRecordException with kind {@code CORRUPT} if its size or magic is invalid
    */
   public boolean next() throws InvalidRecordException {
     ByteBuf b = buffer();
@@ -117,7 +127,7 @@ public final class Records {
     return true;
   }
 
-  /** Returns the minimum size in bytes of an entry with the given magic. */
+  /** Returns the minimum size in bytes of a batch or legacy message with the given magic. */
   public static int smallestEntry(int magic) {
     return switch (magic) {
       case 0 -> RecordBatch.LOG_OVERHEAD + LegacyMessages.MIN_MESSAGE_SIZE;
@@ -126,69 +136,75 @@ public final class Records {
     };
   }
 
-  /** Returns the position of the current entry relative to the start of the region. */
+  /**
+   * Returns the position of the current batch or legacy message, relative to the start of the bytes
+   * being iterated.
+   */
   public int position() {
     return start - regionStart;
   }
 
-  /** Returns the absolute buffer index of the current entry. */
+  /** Returns the absolute buffer index at which the current batch or legacy message starts. */
   public int index() {
     return start;
   }
 
-  /** Returns the total size of the current entry. */
+  /** Returns the total size in bytes of the current batch or legacy message. */
   public int sizeInBytes() {
     return size;
   }
 
-  /** Copies the current entry to a buffer unchanged. */
+  /** Copies the current batch or legacy message to a buffer unchanged. */
   public void copyTo(ByteBuf out) {
     out.writeBytes(buffer(), start, size);
   }
 
-  /** Returns the current entry's format version: 0, 1 or 2. */
+  /** Returns the magic value of the current batch or legacy message: 0, 1 or 2. */
   public byte magic() {
     return buffer().getByte(start + RecordBatch.MAGIC_OFFSET);
   }
 
   /**
-   * Returns the entry's offset field: the first offset of a magic 2 batch, or the last offset of a
-   * legacy message set.
+   * Returns the offset stored in the header: the first offset of a magic 2 batch, or the last
+   * offset of a legacy message set.
    */
   public long baseOffset() {
     return buffer().getLong(start);
   }
 
-  /** Returns the last offset of the current entry. */
+  /** Returns the last offset of the current batch or legacy message. */
   public long lastOffset() {
     return magic() < RecordBatch.MAGIC ? baseOffset() : batch().lastOffset();
   }
 
-  /** Returns the current entry's largest timestamp in milliseconds, or -1. */
+  /**
+   * Returns the largest timestamp of the current batch or legacy message, in milliseconds, or -1 if
+   * it has none.
+   */
   public long maxTimestamp() {
     return magic() < RecordBatch.MAGIC ? legacy().timestamp() : batch().maxTimestamp();
   }
 
   /**
-   * Returns a view of the current entry, which must have magic 2. The view is valid until the next
-   * call to {@link #next}.
+   * Returns a view of the record batch (magic 2) that the iterator must currently point to. The
+   * view is valid until the next call to {@link #next}.
    */
   public RecordBatch batch() {
     return batch.wrap(buffer(), start);
   }
 
   /**
-   * Returns a view of the current entry, which must have magic 0 or 1. The view is valid until the
-   * next call to {@link #next}.
+   * Returns a view of the legacy message (magic 0 or 1) that the iterator must currently point to.
+   * The view is valid until the next call to {@link #next}.
    */
   public LegacyMessages legacy() {
     return legacy.wrap(buffer(), start);
   }
 
   /**
-   * Verifies the current entry's checksum.
+   * Verifies the checksum of the current batch or legacy message.
    *
-   * @throws InvalidRecordException with kind {@code CORRUPT} if the entry is corrupt
+   * @throws InvalidRecordException with kind {@code CORRUPT} if it is corrupt
    */
   public void ensureValid() throws InvalidRecordException {
     if (magic() < RecordBatch.MAGIC) {
@@ -199,8 +215,8 @@ public final class Records {
   }
 
   /**
-   * Returns the number of bytes after the last complete entry, once {@link #next} has returned
-   * false.
+   * Returns the number of bytes left after the last complete batch or legacy message. Valid once
+   * {@link #next} has returned false.
    */
   public int trailingBytes() {
     return regionEnd - start - size;

@@ -59,7 +59,7 @@ final class SnappyCodec {
     return true;
   }
 
-  /** Decompresses the single block in the first {@code length} bytes of an array. */
+  /** Decompresses one Snappy block, which occupies the first {@code length} bytes of the array. */
   static byte[] decompress(byte[] block, int length) throws IOException {
     long declaredSize = Snappy.uncompressedLength(block, 0, length) & 0xffffffffL;
     if (declaredSize > (long) length * MAX_COMPRESSION_RATIO) {

@@ -6,15 +6,19 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread-safe cache of codecs, each created on first use.
+ * A thread-safe cache of message codecs, each created on first use.
  *
- * <p>A codec starts out interpreted, which is cheap to create, and is compiled on the executor once
- * it has been used often. A compiled codec is much faster but takes milliseconds to build, so
- * startup and rare requests avoid that cost.
+ * <p>A codec starts out interpreted, using reflection, which is cheap to set up. Once it has been
+ * used often, it is compiled to method handles on the given executor. A compiled codec is much
+ * faster, but takes milliseconds to build. Compiling lazily keeps that cost away from startup and
+ * from rarely used requests.
  */
 public final class Codecs {
 
-  /** The default number of reads or writes after which a codec is compiled for that direction. */
+  /**
+   * The default number of reads after which a message codec's reader is compiled to method handles.
+   * The same threshold applies separately to its writer.
+   */
   public static final int HOT_AFTER = 500;
 
   private final @Nullable Executor compiler;
@@ -27,13 +31,16 @@ public final class Codecs {
     this.hotAfter = hotAfter;
   }
 
-  /** Returns a cache whose codecs are never compiled, for tools and tests. */
+  /**
+   * Returns a cache of message codecs that always use reflection and are never compiled. Intended
+   * for tools and tests.
+   */
   public static Codecs interpreted() {
     return new Codecs(null, Integer.MAX_VALUE);
   }
 
   /**
-   * Returns a cache whose codecs are compiled once they are used often.
+   * Returns a cache of message codecs that are compiled to method handles once they are used often.
    *
    * @param compiler runs each compilation, which takes a few milliseconds per message type and
    *     version; {@code Runnable::run} compiles on the calling thread
@@ -66,8 +73,8 @@ public final class Codecs {
         compiler == null
             ? interpreted
             : new LazilyCompiledMessageCodec<>(type, interpreted, compiler, hotAfter);
-    // The array of codecs by version is copy-on-write, so readers never see a partial update. Two
-    // threads may build the same codec, which is harmless.
+    // Each message type's array of codecs, indexed by version, is copy-on-write, so readers never
+    // see a partial update. Two threads may build the same codec, which is harmless.
     byType.merge(
         type,
         withVersion(built, version, new Codec<?>[0]),

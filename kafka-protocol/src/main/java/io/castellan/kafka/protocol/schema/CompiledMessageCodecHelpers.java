@@ -9,8 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loops and checks that compiled codecs call. {@link MessageCodecCompiler} looks these methods
- * up by name.
+ * Helper methods, such as array loops and null checks, that compiled message codecs call. {@link
+ * MessageCodecCompiler} looks these methods up by name.
  */
 final class CompiledMessageCodecHelpers {
 
@@ -65,9 +65,9 @@ final class CompiledMessageCodecHelpers {
   }
 
   /**
-   * Reads a struct's tagged fields into an array with one element per record component. Only the
-   * elements of tagged fields are meaningful. The result may be the shared {@code defaults} array,
-   * so it must not be modified.
+   * Reads a struct's tagged fields into an array that is indexed by field, in declaration order.
+   * The elements for non-tagged fields are unused. The result may be the shared {@code defaults}
+   * array, so it must not be modified.
    */
   static @Nullable Object[] readTags(
       MessageSchema schema, @Nullable Object[] defaults, WireReader in) {

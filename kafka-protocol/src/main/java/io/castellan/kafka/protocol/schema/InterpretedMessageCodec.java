@@ -247,7 +247,8 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
     }
   }
 
-  // Only STRING, BYTES and RECORDS values can be null, and their write methods accept null.
+  // The nullness warning is suppressed because only STRING, BYTES and RECORDS values can be null,
+  // and their write methods accept null.
   @SuppressWarnings("NullAway")
   private static void writeScalar(
       FieldType.Scalar type, boolean compact, @Nullable Object value, WireWriter out) {

@@ -6,27 +6,27 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A codec that is interpreted until it has processed enough messages or bytes, and compiled
- * afterwards. Reading and writing are compiled separately, because a server mostly reads requests
- * and writes responses.
+ * A message codec that starts out using reflection and switches to compiled method handles once it
+ * has processed enough messages or bytes. Reading and writing are compiled separately, because a
+ * server mostly reads requests and writes responses.
  *
- * <p>The counters are deliberately unsynchronized: a lost update only delays compilation. If two
- * threads reach the threshold together, both compile, and the second handle replaces an equivalent
- * one.
+ * <p>The usage counters are deliberately unsynchronized: a lost update only delays compilation. If
+ * two threads reach the threshold together, both compile the codec, which is harmless because their
+ * results are equivalent.
  */
 final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
 
   /**
-   * The bytes added to a message's size estimate for the frame's length prefix and a header with a
-   * few tagged fields.
+   * The number of bytes added to a message's estimated size to allow for the frame's length prefix
+   * and the request or response header.
    */
   private static final int FRAME_OVERHEAD = 16;
 
   private static final int MAX_EXPECTED_BYTES = 1 << 20;
 
   /**
-   * Every this many bytes of a message count as one extra use of the codec, so that large messages
-   * reach the compilation threshold sooner.
+   * The number of message bytes that count as one additional use of the codec. Counting bytes as
+   * well as messages means that a codec for large messages is compiled sooner.
    */
   private static final int BYTES_PER_USE = 1024;
 
@@ -70,8 +70,9 @@ final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
     try {
       return type.cast((Object) compiled.invokeExact(in));
     } catch (DecodeException e) {
-      // The compiled handle cannot identify the malformed field, so decode again with the
-      // interpreted codec. The cost does not matter, because the connection will be closed.
+      // The compiled codec cannot identify the malformed field, so decode the message again with
+      // the interpreted codec, which can. The extra cost does not matter, because the connection
+      // will be closed.
       in.rewind(start);
       interpreted.read(in);
       throw e;

@@ -11,13 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Compiles a schema into one method handle for reading and one for writing. Each is a tree whose
- * leaves are {@link WireReader} and {@link WireWriter} methods, record accessors and canonical
- * constructors. The JIT can inline the whole tree, which makes it equivalent to hand-written code.
+ * Compiles a message schema into one method handle for reading and one for writing. Each is a tree
+ * whose leaves are {@link WireReader} and {@link WireWriter} methods, record accessors and
+ * canonical constructors. The JIT can inline the whole tree, which makes it equivalent to
+ * hand-written code.
  *
- * <p>The reader is folded from the outside in: the handle for field 0 is the outermost combiner and
- * runs first, and the constructor is innermost and runs last. Tagged fields can arrive in any
- * order, so they are read into one array and then extracted from it.
+ * <p>The reading handle is built by wrapping the constructor in one {@code foldArguments} step per
+ * field. The first field's step is the outermost, so the fields are read in wire order and the
+ * constructor runs last. Tagged fields can arrive in any order, so they are read into one array and
+ * then extracted from it.
  */
 final class MessageCodecCompiler {
 
@@ -26,7 +28,10 @@ final class MessageCodecCompiler {
 
   private MessageCodecCompiler() {}
 
-  /** Returns a handle of type {@code (WireReader)Object} that reads the message. */
+  /**
+   * Returns a method handle that takes a {@link WireReader} and returns the decoded message. Its
+   * type is {@code (WireReader)Object}.
+   */
   static MethodHandle reader(MessageSchema schema) {
     try {
       return structReader(schema).asType(methodType(Object.class, WireReader.class));
@@ -35,7 +40,10 @@ final class MessageCodecCompiler {
     }
   }
 
-  /** Returns a handle of type {@code (Object, WireWriter)void} that writes the message. */
+  /**
+   * Returns a method handle that takes a message and a {@link WireWriter}, and writes the message.
+   * Its type is {@code (Object, WireWriter)void}.
+   */
   static MethodHandle writer(MessageSchema schema) {
     try {
       return structWriter(schema);
@@ -44,7 +52,10 @@ final class MessageCodecCompiler {
     }
   }
 
-  /** Returns a handle of type {@code (WireReader)R} that reads a struct whose record type is R. */
+  /**
+   * Returns a method handle that takes a {@link WireReader}, reads one struct and returns it as an
+   * instance of the struct's Java record class.
+   */
   private static MethodHandle structReader(MessageSchema schema)
       throws ReflectiveOperationException {
     MethodHandle build = LOOKUP.unreflectConstructor(schema.constructor());
@@ -108,7 +119,8 @@ final class MessageCodecCompiler {
   }
 
   /**
-   * Returns a handle of type {@code (WireReader)T} that reads a field whose component type is T.
+   * Returns a method handle that takes a {@link WireReader}, reads one field and returns its value
+   * as the field's declared Java type.
    */
   private static MethodHandle fieldReader(MessageSchema schema, FieldSchema field)
       throws ReflectiveOperationException {
@@ -172,8 +184,9 @@ final class MessageCodecCompiler {
   }
 
   /**
-   * Returns a handle of type {@code (Object, WireWriter)void} that checks the fields absent from
-   * this version, then writes the fixed fields and the tagged fields.
+   * Returns a method handle of type {@code (Object, WireWriter)void} that writes a struct. The
+   * handle first checks that non-ignorable fields absent from this version have their default
+   * values. It then writes the regular fields, followed by the tagged fields.
    */
   private static MethodHandle structWriter(MessageSchema schema)
       throws ReflectiveOperationException {
@@ -218,7 +231,10 @@ final class MessageCodecCompiler {
     return swapArguments(MethodHandles.filterArguments(write, 1, get));
   }
 
-  /** Returns a handle of type {@code (WireWriter, T)void} that writes one value. */
+  /**
+   * Returns a method handle that takes a {@link WireWriter} and a value of the given wire type, and
+   * writes the value.
+   */
   private static MethodHandle valueWriter(FieldType type, boolean nullable, boolean compact)
       throws ReflectiveOperationException {
     if (type instanceof FieldType.ArrayOf array) {
@@ -302,8 +318,8 @@ final class MessageCodecCompiler {
   }
 
   /**
-   * Swaps a handle's two arguments, converting between {@code (WireWriter, Object)void} and {@code
-   * (Object, WireWriter)void}.
+   * Swaps a method handle's two arguments, converting between the types {@code (WireWriter,
+   * Object)void} and {@code (Object, WireWriter)void}.
    */
   private static MethodHandle swapArguments(MethodHandle write) {
     MethodType type = write.type();

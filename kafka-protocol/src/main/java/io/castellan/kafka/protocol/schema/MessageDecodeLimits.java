@@ -12,7 +12,10 @@ package io.castellan.kafka.protocol.schema;
  *     count, because each one causes work for the broker; replica lists need not
  */
 public record MessageDecodeLimits(int maxEntries, int maxCopiedBytes, boolean countsIntegers) {
-  /** No limits other than {@link WireReader#MAX_ELEMENTS}, which always applies. */
+  /**
+   * Sets no decoding limits. {@link WireReader#MAX_ELEMENTS} still applies, as it does to every
+   * message.
+   */
   public static final MessageDecodeLimits NONE =
       new MessageDecodeLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, false);
 }

@@ -17,7 +17,7 @@ public final class MessageLimitExceededException extends RuntimeException {
      * The total size of strings and byte fields; see {@link MessageDecodeLimits#maxCopiedBytes}.
      */
     COPIED_BYTES,
-    /** The encoded size of a message, excluding record batches. */
+    /** The limit on the encoded size of an outgoing message, excluding its record batches. */
     WRITTEN_BYTES
   }
 

@@ -61,7 +61,7 @@ public final class MessageSchema {
     return ReflectiveMessageSchemaBuilder.read(type, version);
   }
 
-  /** Returns the record class that represents the message. */
+  /** Returns the Java record class that represents the message. */
   public Class<? extends Record> type() {
     return type;
   }
@@ -77,8 +77,8 @@ public final class MessageSchema {
   }
 
   /**
-   * Returns one field per record component, in declaration order, including fields absent from this
-   * version.
+   * Returns all fields of the message in declaration order, including those that are absent from
+   * this version.
    */
   public List<FieldSchema> fields() {
     return fields;
@@ -112,12 +112,17 @@ public final class MessageSchema {
     return null;
   }
 
-  /** Returns the minimum encoded size in bytes. */
+  /**
+   * Returns the smallest number of bytes that an encoded message or struct with this schema can
+   * occupy.
+   */
   public int leastBytes() {
     return leastBytes;
   }
 
-  /** Returns a new array with the default value of every component. */
+  /**
+   * Returns a new array with the default value of every field of the message, in declaration order.
+   */
   @Nullable Object[] defaults() {
     @Nullable Object[] values = new @Nullable Object[fields.size()];
     for (FieldSchema field : fields) {
@@ -126,12 +131,15 @@ public final class MessageSchema {
     return values;
   }
 
-  /** Returns the record's canonical constructor. */
+  /** Returns the canonical constructor of the message's Java record class. */
   Constructor<?> constructor() {
     return constructor;
   }
 
-  /** Builds the record from one value per component. */
+  /**
+   * Creates an instance of the message's Java record class from the given field values, which are
+   * in declaration order.
+   */
   Object construct(@Nullable Object[] values) {
     try {
       return constructor.newInstance(values);
@@ -141,7 +149,8 @@ public final class MessageSchema {
   }
 
   /**
-   * Returns the record's name qualified by its enclosing classes, such as {@code Fetch.Request}.
+   * Returns the name of the message's Java record class, qualified by its enclosing classes, such
+   * as {@code Fetch.Request}.
    */
   public String name() {
     Class<?> outer = type.getEnclosingClass();

@@ -15,6 +15,6 @@ import java.lang.annotation.Target;
 @Target(ElementType.RECORD_COMPONENT)
 public @interface NullableSince {
 
-  /** Returns the first nullable version, inclusive. */
+  /** Returns the first message version in which the annotated field may be null. */
   int value();
 }

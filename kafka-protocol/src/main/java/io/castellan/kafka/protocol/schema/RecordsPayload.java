@@ -20,9 +20,9 @@ public interface RecordsPayload {
    * Transfers ownership of the bytes so that they can be written to a channel. May be called once;
    * if it fails, the caller still owns the payload.
    *
-   * @param frameBytes the total size of all record batches in the enclosing frame. Batches that are
-   *     read into memory stay there until the peer has received them, so this is the most memory
-   *     that the frame's batches can occupy
+   * @param frameBytes the total size of all record batches in the enclosing frame. It is an upper
+   *     bound on the memory that those batches occupy if they are read into memory, where they stay
+   *     until the peer has received them
    * @return a {@code ByteBuf}, a Netty {@code FileRegion} or a {@link RecordsStream} of exactly
    *     {@link #sizeInBytes} bytes, which the caller must release
    */

@@ -10,21 +10,23 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RecordsStream {
 
-  /** Returns the total size of all parts. The value never changes. */
+  /**
+   * Returns the total number of record bytes that this stream delivers. The value never changes.
+   */
   int sizeInBytes();
 
   /**
-   * Requests the next part. Must not be called again until that part has been delivered. The parts
-   * add up to {@link #sizeInBytes}.
+   * Requests the next chunk of record bytes. Must not be called again until that chunk has been
+   * delivered. The chunk sizes add up to {@link #sizeInBytes}.
    *
    * @param onPart called once, on any thread, with a {@code ByteBuf} or Netty {@code FileRegion}
-   *     that it must release, or with null if the stream has failed
+   *     that the callback must release, or with null if the stream has failed
    */
   void next(Consumer<@Nullable Object> onPart);
 
   /**
    * Releases the stream's resources, whether or not it was fully sent. Must not be called while a
-   * part is pending.
+   * chunk requested with {@link #next} has not yet been delivered.
    */
   void release();
 }

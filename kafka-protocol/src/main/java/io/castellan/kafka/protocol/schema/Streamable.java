@@ -1,8 +1,8 @@
 package io.castellan.kafka.protocol.schema;
 
 /**
- * File-backed record batches that are normally sent with zero copy, but can be read part by part
- * when they must be encrypted.
+ * File-backed record batches that are normally sent with zero copy, but can be read into memory in
+ * chunks when TLS must encrypt them.
  */
 public interface Streamable {
   /**

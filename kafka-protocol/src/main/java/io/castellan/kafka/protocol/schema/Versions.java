@@ -7,21 +7,24 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Declares the versions of a message that belongs to no API, such as one that is stored in a record
- * or embedded in another message.
+ * Declares the version range of a message that is not an API request or response, such as a
+ * coordinator record's key or value, or a consumer's subscription.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Versions {
 
-  /** A value above every valid version, meaning that no version is flexible. */
+  /**
+   * The value of {@code flexibleSince} for a message that has no flexible version. It is greater
+   * than every valid version number.
+   */
   int NEVER = Short.MAX_VALUE + 1;
 
-  /** Returns the oldest version, inclusive. */
+  /** Returns the lowest version of the annotated message. */
   int first() default 0;
 
-  /** Returns the latest version, inclusive. */
+  /** Returns the highest version of the annotated message. */
   int last();
 
   /** Returns the first version with compact lengths and tagged fields (KIP-482). */

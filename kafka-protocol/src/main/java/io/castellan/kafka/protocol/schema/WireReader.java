@@ -26,8 +26,9 @@ public final class WireReader {
   public static final int MAX_ELEMENTS = 1 << 22;
 
   /**
-   * The longest string, in bytes, that is certain to fit in 32767 bytes when it is serialized
-   * again. Each invalid UTF-8 byte is decoded as U+FFFD, which encodes to three bytes.
+   * The longest received string, in bytes, that is certain to fit the protocol's 32767-byte limit
+   * when it is serialized again. A string can triple in size, because each invalid UTF-8 byte is
+   * decoded as U+FFFD, which encodes to three bytes.
    */
   private static final int MAX_SAFE_STRING_BYTES = Short.MAX_VALUE / 3;
 
@@ -50,7 +51,10 @@ public final class WireReader {
     this.limits = limits;
   }
 
-  /** Returns the number of entries counted against {@link MessageDecodeLimits#maxEntries}. */
+  /**
+   * Returns the number of array elements and tagged fields read so far that count toward {@link
+   * MessageDecodeLimits#maxEntries}.
+   */
   public int entries() {
     return entries;
   }
@@ -237,8 +241,9 @@ public final class WireReader {
     addCopiedBytes(length);
     String text = in.toString(in.readerIndex(), length, StandardCharsets.UTF_8);
     if (length > MAX_SAFE_STRING_BYTES && ByteBufUtil.utf8Bytes(text) > Short.MAX_VALUE) {
-      // Each invalid UTF-8 byte was decoded as U+FFFD, which encodes to three bytes, so this string
-      // would be too long to serialize again.
+      // The string contained invalid UTF-8. Each invalid byte was decoded as U+FFFD, which encodes
+      // to three bytes, so the string would now exceed the 32767-byte limit if it were serialized
+      // again.
       throw new DecodeException("invalid string: " + length + " bytes (expected: UTF-8)");
     }
     in.skipBytes(length);

@@ -19,14 +19,15 @@ import org.jspecify.annotations.Nullable;
 public final class WireWriter {
 
   /**
-   * Pre-encoded bytes that several messages share are copied into the output if they are smaller
-   * than this. Copying a small buffer is cheaper than sending it as a separate part of the frame.
+   * The size below which {@link #writeShared} copies already encoded bytes into the output buffer.
+   * Copying a small buffer is cheaper than sending it separately.
    */
   private static final int MIN_SHARED_BYTES = 4096;
 
   /**
-   * The buffer size above which Netty grows a buffer in fixed steps instead of doubling it. Fixed
-   * steps take quadratic time, so {@link #checkSize} grows larger buffers itself.
+   * The buffer size above which Netty grows a buffer in fixed steps instead of doubling it. Growing
+   * in fixed steps makes the total copying time quadratic, so {@link #checkSize} expands buffers
+   * above this size before Netty does.
    */
   private static final int GROWTH_STEP_BYTES = 4 << 20;
 
@@ -78,12 +79,18 @@ public final class WireWriter {
     }
   }
 
-  /** Returns the underlying buffer, which excludes record batches. */
+  /**
+   * Returns the underlying buffer. It holds all encoded fields except record batches, which are not
+   * copied into it.
+   */
   public ByteBuf buffer() {
     return out;
   }
 
-  /** Returns the record batches to insert into the buffer's bytes, in wire order. */
+  /**
+   * Returns the record batches that were not copied into the buffer, in wire order, each with the
+   * buffer position at which it must be sent.
+   */
   List<OutboundFrame.RecordsInsertion> insertions() {
     return insertions;
   }
@@ -197,11 +204,10 @@ public final class WireWriter {
   }
 
   /**
-   * Writes pre-encoded bytes that are shared between messages, without copying them if they are
-   * large.
+   * Writes already encoded bytes that several messages share. Large buffers are not copied.
    *
-   * @param value the bytes; this writer takes ownership and they are released once sent. They may
-   *     not be released if writing fails, so their memory must be reclaimable by the garbage
+   * @param value the bytes, which this writer takes ownership of and releases once they are sent. A
+   *     failed write might never release them, so their memory must be reclaimable by the garbage
    *     collector
    */
   public void writeShared(ByteBuf value) {

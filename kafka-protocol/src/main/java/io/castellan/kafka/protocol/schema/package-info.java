@@ -9,12 +9,15 @@
  * other versions ({@link io.castellan.kafka.protocol.schema.Default}), whether it may be dropped
  * silently ({@link io.castellan.kafka.protocol.schema.Ignorable}), and its tag.
  *
- * <p>A codec starts out interpreted, using reflection. A method handle tree takes milliseconds to
+ * <p>A codec starts out interpreted, using reflection, and is compiled to method handles only once
+ * it is used often. Compiling every codec would be wasteful: compiled code takes milliseconds to
  * build and thousands of calls to become fast, and most message types are rare. When a compiled
- * codec fails to decode a message, the message is read again by the interpreted codec to identify
- * the field; the cost does not matter because the connection is about to be closed. A tagged field
- * is written before its size is known, and is shifted if the size needs more than one byte. This is
- * cheaper than a sizing pass over every message.
+ * codec fails to decode a message, the interpreted codec reads the message again to identify the
+ * malformed field. That cost does not matter, because the connection is about to be closed.
+ *
+ * <p>The writer reserves one byte for the size of a tagged field, and moves the value if the size
+ * turns out to need more. This is cheaper than computing the size of every message in a separate
+ * pass.
  *
  * <p>{@code KafkaMessageCodecBenchmark}, in the test sources, compares these codecs with Apache
  * Kafka's generated classes.

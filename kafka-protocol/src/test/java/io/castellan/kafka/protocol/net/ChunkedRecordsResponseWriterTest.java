@@ -19,7 +19,7 @@ class ChunkedRecordsResponseWriterTest {
   private final EmbeddedChannel channel = new EmbeddedChannel(new ChunkedRecordsResponseWriter());
 
   @Test
-  void messagesWrittenAfterRecordsStreamWaitUntilItEnds() {
+  void laterWritesAreQueuedUntilStreamedRecordsAreFullySent() {
     ManualRecordsStream stream = new ManualRecordsStream(5);
     channel.writeOneOutbound(text("before "));
     channel.writeOneOutbound(stream);
@@ -42,7 +42,7 @@ class ChunkedRecordsResponseWriterTest {
   }
 
   @Test
-  void sendsStreamsOneAtATimeInOrder() {
+  void sendsQueuedRecordsStreamsOneAtATimeInOrder() {
     ManualRecordsStream first = new ManualRecordsStream(1);
     ManualRecordsStream second = new ManualRecordsStream(2);
     channel.writeOneOutbound(first);
@@ -60,7 +60,7 @@ class ChunkedRecordsResponseWriterTest {
   }
 
   @Test
-  void failedStreamClosesConnection() {
+  void closesConnectionWhenRecordsStreamFailsToProduceNextChunk() {
     ManualRecordsStream broken = new ManualRecordsStream(9);
     ByteBuf queued = text("behind");
     channel.writeOneOutbound(broken);
@@ -85,7 +85,7 @@ class ChunkedRecordsResponseWriterTest {
   }
 
   @Test
-  void closingChannelReleasesStreamOnlyAfterRequestedPartArrives() {
+  void closedConnectionReleasesRecordsStreamOnlyAfterPendingChunkArrives() {
     ManualRecordsStream active = new ManualRecordsStream(5);
     ManualRecordsStream waiting = new ManualRecordsStream(5);
     channel.writeOneOutbound(active);

@@ -107,7 +107,8 @@ class ApacheRecordConformanceTest {
 
   @ParameterizedTest
   @EnumSource
-  void recompressesRecordsWithAnotherCodec(Compression codec) throws InvalidRecordException {
+  void recordsAreUnchangedAfterRecompressionWithAnotherCodec(Compression codec)
+      throws InvalidRecordException {
     SimpleRecord[] expected = ApacheRecordBatchFixtures.random(new Random(3), 60);
     ByteBuf from = ApacheRecordBatchFixtures.magic2(0, Compression.GZIP, expected);
     ByteBuf to = Unpooled.buffer();

@@ -11,7 +11,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class CompressionLazyLoadingTest {
-  /** Runs in a separate JVM, because other tests in this JVM load every codec. */
+  /**
+   * This test starts a separate JVM, because other tests in the current JVM load every compression
+   * library.
+   */
   @Test
   void usingCompressionEnumLoadsNoCodecLibrary() throws IOException, InterruptedException {
     Process java =

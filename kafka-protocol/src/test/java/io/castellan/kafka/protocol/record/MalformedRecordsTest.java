@@ -34,7 +34,7 @@ class MalformedRecordsTest {
   }
 
   @Test
-  void invalidSizeOrMagicIsReportedAsCorrupt() {
+  void batchWithInvalidLengthOrMagicIsReportedAsCorrupt() {
     ByteBuf buf =
         ApacheRecordBatchFixtures.magic2(
             0, Compression.NONE, ApacheRecordBatchFixtures.random(new Random(6), 3));
@@ -100,8 +100,8 @@ class MalformedRecordsTest {
     ByteBuf good =
         ApacheRecordBatchFixtures.magic2(
             0, codec, ApacheRecordBatchFixtures.random(new Random(8), 4));
-    // Always remove more than the last 16 bytes. A gzip or zstd stream ends with a trailer, and all
-    // records can still be read if only the trailer is missing.
+    // Truncate the batch by more than 16 bytes each time. A smaller truncation might remove only
+    // the trailer of a gzip or zstd stream, which would leave all records readable.
     int bodyBytes = good.readableBytes() - RecordBatch.HEADER_SIZE;
     for (int keptBytes = 0; keptBytes < bodyBytes - 16; keptBytes++) {
       ByteBuf truncated = good.copy(0, RecordBatch.HEADER_SIZE + keptBytes);
@@ -131,7 +131,8 @@ class MalformedRecordsTest {
     Varint.writeInt(body, Integer.MAX_VALUE - 64);
     body.writeZero(40);
     ByteBuf batch = batchWithBody(codec, body);
-    // The declared record length is larger than the test JVM's heap.
+    // The declared record length exceeds the test JVM's heap, so a reader that tried to allocate
+    // that much would fail with an OutOfMemoryError.
     assertThrows(InvalidRecordException.class, () -> readAll(batch, RecordReader.Depth.SHAPE));
     assertThrows(InvalidRecordException.class, () -> readAll(batch, RecordReader.Depth.WHOLE));
   }

@@ -128,8 +128,8 @@ final class ApacheMessageSchemaLoader {
   }
 
   /**
-   * Returns the generated class for an API message, consumer protocol message or coordinator
-   * record.
+   * Returns Apache Kafka's generated class for an API message, consumer protocol message or
+   * coordinator record.
    */
   private Class<?> generatedClass(String message) throws ClassNotFoundException {
     for (String name :
@@ -145,7 +145,7 @@ final class ApacheMessageSchemaLoader {
     return loader.loadClass("org.apache.kafka.coordinator.group.generated." + message);
   }
 
-  /** Deserializes a message with the generated class and serializes it again. */
+  /** Deserializes a message with Apache Kafka's generated class and serializes it again. */
   byte[] reserialize(String message, short version, byte[] bytes) {
     try {
       Class<?> type = generatedClass(message);

@@ -73,7 +73,8 @@ class CompiledMessageCodecTest {
   }
 
   private static <T extends Record> String writeErrorMessage(Codec<T> codec, T message) {
-    // The first call triggers compilation, and the second uses the compiled codec.
+    // With a compiling codec, the first write still uses reflection and triggers compilation. Only
+    // the second write runs the compiled code.
     assertThrows(IllegalArgumentException.class, () -> codec.write(message, Unpooled.buffer()));
     return String.valueOf(
         assertThrows(IllegalArgumentException.class, () -> codec.write(message, Unpooled.buffer()))
@@ -93,7 +94,8 @@ class CompiledMessageCodecTest {
       String description = interpreted.schema() + " message " + i + " castellan.seed=" + SEED;
       T message = type.cast(random.message(interpreted.schema()));
       byte[] bytes = RandomKafkaMessageGenerator.serialize(interpreted, message);
-      // The first call triggers compilation, and later calls use the compiled codec.
+      // The first call still uses reflection and triggers compilation of the message codec. Later
+      // calls run the compiled code.
       assertArrayEquals(
           bytes, RandomKafkaMessageGenerator.serialize(compiled, message), description);
       ByteBuf in = Unpooled.wrappedBuffer(bytes);

@@ -29,12 +29,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class CoordinatorRecordSchemaConformanceTest {
 
   /**
-   * A Castellan message type and its Apache Kafka name.
+   * A message type to test, with the name of its schema in Apache Kafka.
    *
-   * @param comparedVersions the expected number of schema comparisons, summed over Kafka 3.9 and
-   *     the latest release
-   * @param roundTripVersions the expected number of versions that round-trip, summed over Kafka 3.9
-   *     and the latest release
+   * @param comparedVersions how many versions the schema test must compare, counting those of Kafka
+   *     3.9 and of the latest release separately
+   * @param roundTripVersions how many versions the round-trip test must cover, counted in the same
+   *     way
    */
   record Message(
       String name, Class<? extends Record> type, int comparedVersions, int roundTripVersions) {
@@ -46,8 +46,8 @@ class CoordinatorRecordSchemaConformanceTest {
 
   static List<Message> messages() {
     return List.of(
-        // In the latest Apache Kafka release, key versions are called record types and each key
-        // schema starts at version 0.
+        // These messages include the coordinator record keys. The latest Apache Kafka release calls
+        // a key's version its record type, and numbers the versions of each key schema from 0.
         new Message("OffsetCommitKey", OffsetCommitRecord.Key.class, 3, 3),
         new Message("OffsetCommitValue", OffsetCommitRecord.Value.class, 9, 10),
         new Message("GroupMetadataKey", GroupMetadataRecord.Key.class, 1, 1),

@@ -84,7 +84,8 @@ class KafkaApiSchemaConformanceTest {
     }
     assertEquals(String.valueOf(key.id()), schema.get("apiKey"), message);
     // Compare each field's "ignorable" flag only with the latest Apache Kafka release. Kafka 3.9
-    // has a different flag on the topic name fields that topic ids later replaced.
+    // sets that flag differently on some topic name fields, which later API versions replace with
+    // topic ids.
     boolean compareIgnorable =
         apache == ApacheMessageSchemaLoader.LATEST
             || ApacheMessageSchemaLoader.LATEST.schema(message) == null;
@@ -137,7 +138,10 @@ class KafkaApiSchemaConformanceTest {
     return compareIgnorable ? text : text.replace(" ignorable", "");
   }
 
-  /** Appends one line per field that the Apache Kafka schema has in the given version. */
+  /**
+   * Adds a one-line description of each field that Apache Kafka's schema defines in the given
+   * version to {@code lines}.
+   */
   private static void describeApacheFields(
       String message,
       String path,
@@ -248,7 +252,8 @@ class KafkaApiSchemaConformanceTest {
     };
   }
 
-  // The cast is safe: the schema format guarantees an array of objects.
+  // The cast is safe, because this value is always an array of objects in Apache Kafka's JSON
+  // message schemas.
   @SuppressWarnings("unchecked")
   private static List<Map<String, Object>> objects(@Nullable Object array) {
     return array == null ? List.of() : (List<Map<String, Object>>) array;

@@ -137,7 +137,8 @@ class MalformedKafkaMessageDecodingTest {
     for (Codecs codecs : List.of(Codecs.interpreted(), Codecs.compiling(Runnable::run, 0))) {
       Codec<T> codec = codecs.of(type, version);
       ByteBuf in = hex(hex);
-      // The first read triggers compilation, and the second uses the compiled codec.
+      // With a compiling codec, the first read still uses reflection and triggers compilation. Only
+      // the second read runs the compiled code.
       assertThrows(DecodeException.class, () -> codec.read(in.duplicate()));
       assertEquals(message, assertThrows(DecodeException.class, () -> codec.read(in)).getMessage());
     }

@@ -29,7 +29,9 @@ class MessageDecodeLimitsTest {
     Codec<DescribeProducers.Request> codec =
         (compiled ? Codecs.compiling(Runnable::run, 0) : Codecs.interpreted())
             .of(DescribeProducers.Request.class, 0);
-    codec.read(encoded(codec)); // The first read triggers compilation of the codec.
+    // Read once so that a compiling codec switches from reflection to its compiled code before the
+    // test uses it.
+    codec.read(encoded(codec));
     return codec;
   }
 
