@@ -10,10 +10,10 @@ import java.util.concurrent.TimeUnit;
  * submissions, and pauses between time slices to leave the disk to other work. Thread-safe.
  */
 public final class BackgroundIoExecutor implements Executor {
-  /** How long tasks run before a pause. */
+  /** How long the executor runs tasks before it pauses to leave the disk to other work. */
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** The length of a pause, as a multiple of the time for which tasks ran before it. */
+  /** After running tasks for some time, the executor pauses for this many times as long. */
   private static final int PAUSE_FACTOR = 4;
 
   private final Lane lane;
@@ -57,8 +57,8 @@ public final class BackgroundIoExecutor implements Executor {
     Runnable task;
     while (elapsedNanos < SLICE_NANOS && (task = waiting.peek()) != null) {
       task.run();
-      // Remove the task from the queue only after it has run. Otherwise a concurrent submission
-      // would find the queue empty and schedule a second run of the queue.
+      // Remove the task only after it has run. Otherwise a task submitted during the run would find
+      // the queue empty and schedule runSlice() a second time.
       waiting.remove();
       elapsedNanos = lane.clock().nanoTime() - startNanos;
     }

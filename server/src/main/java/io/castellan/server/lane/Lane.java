@@ -113,7 +113,10 @@ public final class Lane implements Executor, AutoCloseable {
     return true;
   }
 
-  /** Submits the continuation of work that was already admitted. Never rejects a task. */
+  /**
+   * Submits a task even if the queue is full. Use it for follow-up steps of work that was already
+   * accepted.
+   */
   @Override
   public void execute(Runnable task) {
     enqueue(task);
@@ -159,8 +162,8 @@ public final class Lane implements Executor, AutoCloseable {
    * on any thread after {@link #enqueue}.
    */
   public void wake() {
-    // The fence makes the queued task visible before checking whether a thread is running the lane;
-    // see enqueue().
+    // The fence ensures that other threads can see the queued task before this thread checks
+    // whether one of them is running the lane; see enqueue().
     VarHandle.fullFence();
     if (holder.get() == null) {
       LockSupport.unpark(thread);
@@ -214,15 +217,15 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   private void runInline(@Nullable Executor callerExecutor) {
-    // The fence makes the queued task visible before checking whether a thread is running the lane;
-    // see enqueue().
+    // The fence ensures that other threads can see the queued task before this thread checks
+    // whether one of them is running the lane; see enqueue().
     VarHandle.fullFence();
     Thread caller = Thread.currentThread();
     // If another thread is running the lane, the task is not lost: that thread checks the queue
     // again after it releases the lane.
     if (thread == null || threadWaitsForHold || !holder.compareAndSet(null, caller)) {
-      // The caller also leaves the tasks to the lane's own thread if that thread is waiting to take
-      // the lane, because it may have timers to run.
+      // Leave the tasks to another thread. This includes the case where the lane's own thread is
+      // waiting to acquire the lane: it takes priority because it may have timers to run.
       return;
     }
     try {
@@ -241,8 +244,9 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs queued tasks inline, leaving timers to the lane's thread. Tasks that arrive meanwhile also
-   * run, up to the limit, because that is cheaper than waking a thread.
+   * Runs queued tasks on the calling thread, leaving timers to the lane's thread. Tasks that arrive
+   * meanwhile also run, up to {@code MAX_INLINE_BATCH} in total, because that is cheaper than
+   * waking a thread.
    */
   private void drainInline() {
     int ran = 0;
@@ -254,8 +258,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Returns whether the current task is running inline on a caller's thread. For tasks of this lane
-   * only.
+   * Returns whether the current task is running inline on a submitting thread rather than on the
+   * lane's own thread. Call only from a task of this lane.
    */
   public boolean isRunningInline() {
     return !Thread.currentThread().equals(thread);
@@ -461,10 +465,11 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Releases the lane and parks its thread until there is work. The queue is checked again after
-   * the release, so no task is missed: the check sees a task that was queued earlier, and a later
-   * submitter finds the lane unowned and unparks this thread. A caller that runs tasks on its own
-   * thread and schedules an earlier timer also unparks it.
+   * Releases the lane and parks its thread until there is work.
+   *
+   * <p>No task is missed: the queue is checked again after the release, and a thread that submits a
+   * task after that check sees that the lane is free and unparks the lane's thread. The thread is
+   * also unparked if an inline task schedules an earlier timer.
    */
   private void releaseAndPark() {
     ScheduledTaskHandle next = timers.peek();

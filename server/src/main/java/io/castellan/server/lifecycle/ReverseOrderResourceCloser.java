@@ -27,11 +27,11 @@ public final class ReverseOrderResourceCloser implements AutoCloseable {
 
   /**
    * Registers a resource that must stay open while a thread may still write to it, and returns it.
-   * A thread that hangs in a write to a failed disk still owns its files: if they were closed or
-   * unlocked, they could belong to another server by the time the write completes.
+   * For example, a write to a failed disk may hang. If its files were closed or unlocked meanwhile,
+   * another server could be using them when the write finally completes.
    *
-   * @param inUse evaluated when it is the resource's turn; if true, the resource stays open until
-   *     the process exits
+   * @param inUse evaluated just before the resource would be closed; if true, the resource stays
+   *     open until the process exits
    */
   public <T extends AutoCloseable> T addUnlessInUse(T resource, BooleanSupplier inUse) {
     entries.push(new Entry(resource, inUse));

@@ -76,8 +76,8 @@ final class LogMessageRateLimiter {
     }
 
     /**
-     * Returns 0 if the log line may be written. Otherwise returns the number of lines suppressed
-     * since that number was last logged, including this line.
+     * Returns 0 if the log line may be written. Otherwise counts the line as suppressed and returns
+     * how many lines have been suppressed since the last report.
      */
     synchronized long acquire() {
       long earned = (nanoTime.getAsLong() - refilledNanos) / REFILL_NANOS;

@@ -28,8 +28,8 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
   static final int MAX_CLIENT_CHARS = 1024;
 
   /**
-   * The maximum length of an argument or exception message in loggers that are not rate-limited.
-   * Their arguments may be long lists of partitions.
+   * The maximum length of a log argument or exception message for loggers that are not
+   * rate-limited. It is generous because these loggers may print long lists of partitions.
    */
   static final int MAX_CHARS = 16 * 1024;
 
@@ -43,16 +43,17 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
       List.of("io.castellan.", "io.netty.", "kafka.authorizer.", "org.apache.zookeeper.audit.");
 
   /**
-   * Prefixes of the loggers that are rate-limited although they match {@link #UNLIMITED}. They
-   * write once per failed partition of a client's request, or once per failed request to a broker.
+   * Name prefixes of the loggers that are rate-limited even though they also match {@link
+   * #UNLIMITED}. They can flood the log, because they write a line for each failed partition in a
+   * client's request or for each failed request to a broker.
    */
   static final List<String> LIMITED =
       List.of(
           SERVER + "kafka.zk.store.ZkConsumerOffsetStore", SERVER + "kafka.controller.channel.");
 
   /**
-   * Prefixes of the loggers that are never rate-limited. They record what happened to stored data
-   * and to the cluster, where every line matters and thousands may be due at once.
+   * Name prefixes of the loggers that are never rate-limited. They log changes to stored data and
+   * to the cluster, where every line matters and one event may produce thousands of lines.
    */
   static final List<String> UNLIMITED =
       List.of(

@@ -51,7 +51,9 @@ public final class Logging extends ContextAwareBase implements Configurator {
       OutputStreamAppender<ILoggingEvent> file =
           startAppender(context, "file", rollingAppender(context, path));
       root.addAppender(file);
-      toFile = file.isStarted(); // The appender does not start if the file is not writable.
+      // The file appender does not start if the log file is not writable; the console is then used
+      // instead.
+      toFile = file.isStarted();
     }
     if (!toFile || Boolean.getBoolean("castellan.log.console")) {
       root.addAppender(startAppender(context, "console", new ConsoleAppender<>()));

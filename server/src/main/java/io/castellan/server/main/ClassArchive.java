@@ -19,7 +19,10 @@ import java.util.Map;
 public final class ClassArchive {
   private ClassArchive() {}
 
-  /** Starts and stops a node. The JVM writes the archive on exit. */
+  /**
+   * Starts and stops ZooKeeper and a broker. On exit, the JVM writes the class data sharing
+   * archive.
+   */
   public static void main(String[] arguments) throws Exception {
     Path dir = Path.of(arguments[0]);
     int port = freePort();

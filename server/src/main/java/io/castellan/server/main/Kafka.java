@@ -12,7 +12,10 @@ import java.util.List;
 public final class Kafka {
   private Kafka() {}
 
-  /** Runs the broker, ignoring the first argument, which is only there for the process table. */
+  /**
+   * Runs the broker. The first argument is ignored; it only puts Apache Kafka's main class name
+   * into the {@code ps} output.
+   */
   public static void main(String[] arguments) {
     List<String> args = new ArrayList<>(List.of("run"));
     if (arguments.length > 1) {

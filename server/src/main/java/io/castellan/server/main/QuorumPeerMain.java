@@ -12,7 +12,10 @@ import java.util.List;
 public final class QuorumPeerMain {
   private QuorumPeerMain() {}
 
-  /** Runs the server, ignoring the first argument, which is only there for the process table. */
+  /**
+   * Runs the server. The first argument is ignored; it only puts Apache ZooKeeper's main class name
+   * into the {@code ps} output.
+   */
   public static void main(String[] arguments) {
     List<String> args = new ArrayList<>(List.of("run"));
     if (arguments.length > 1) {

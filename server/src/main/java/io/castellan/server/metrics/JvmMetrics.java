@@ -171,7 +171,8 @@ public final class JvmMetrics {
       byState.put(state, 0);
     }
     for (ThreadInfo thread : threads.getThreadInfo(threads.getAllThreadIds(), 0)) {
-      if (thread != null) { // The entry is null if the thread has terminated.
+      if (thread != null) {
+        // The ThreadInfo is null if the thread has terminated in the meantime.
         byState.merge(thread.getThreadState(), 1, Integer::sum);
       }
     }

@@ -28,8 +28,8 @@ public final class MetricRegistry {
   }
 
   /**
-   * Registers a slow, thread-safe gauge. It is evaluated when the snapshot is written out, so it
-   * does not delay the thread that owns the other gauges.
+   * Registers a gauge that is thread-safe but slow to evaluate. It is evaluated only when the
+   * metrics are formatted for output, so it does not delay the thread that reads the other gauges.
    */
   public void slowGauge(String name, Supplier<Number> value) {
     gauges.put(requireUnique(name), new Gauge(value, true));
@@ -87,7 +87,7 @@ public final class MetricRegistry {
     return register(new KeyedSummaryMetrics(requireUnique(name), detail, maxKeys));
   }
 
-  /** Resets all metrics except gauges. Call on the thread that may call {@link #read}. */
+  /** Resets all metrics except gauges. Call on the same thread as {@link #read}. */
   public void reset() {
     metrics.values().forEach(Metric::reset);
     unlisted.forEach(Metric::reset);

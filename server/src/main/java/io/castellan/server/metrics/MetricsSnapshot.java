@@ -28,7 +28,7 @@ public record MetricsSnapshot(List<Value> values) {
    */
   public record GaugeValue(String name, Supplier<Number> value) implements Value {}
 
-  /** The values of a gauge per key. */
+  /** The current values of a gauge that has one value per key. */
   public record GaugeSetValue(String name, Map<String, Number> values) implements Value {}
 
   /** The value of a counter. */

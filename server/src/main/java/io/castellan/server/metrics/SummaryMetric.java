@@ -12,7 +12,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class SummaryMetric implements Metric {
   /** Which statistics are exported. */
   public enum Detail {
-    /** Count, sum, mean, minimum and maximum, plus the median in formats that have quantiles. */
+    /**
+     * Exports the count, sum, mean, minimum and maximum. Output formats that support quantiles also
+     * get the median.
+     */
     BASIC,
     /** The basic statistics plus percentiles. */
     ADVANCED

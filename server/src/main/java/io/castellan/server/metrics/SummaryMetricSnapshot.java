@@ -12,8 +12,8 @@ import java.math.RoundingMode;
  * @param max the maximum; 0 if there are no values
  * @param buckets the count per bucket; must not be modified
  */
-// The array component is harmless, because a snapshot is created for one reader and is never
-// compared with equals().
+// An array in a record is mutable and breaks equals(). That is harmless here, because each snapshot
+// has a single reader and is never compared.
 @SuppressWarnings("ArrayRecordComponent")
 public record SummaryMetricSnapshot(long count, long sum, long min, long max, long[] buckets) {
   static final SummaryMetricSnapshot NONE = new SummaryMetricSnapshot(0, 0, 0, 0, new long[0]);

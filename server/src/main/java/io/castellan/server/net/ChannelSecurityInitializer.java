@@ -8,7 +8,7 @@ import java.net.InetSocketAddress;
  * the pipeline is being built, before any other handler is added. Thread-safe.
  */
 public interface ChannelSecurityInitializer {
-  /** Plaintext connections without authentication. */
+  /** An initializer that adds no handlers, for plaintext connections without authentication. */
   ChannelSecurityInitializer NONE =
       new ChannelSecurityInitializer() {
         @Override

@@ -9,8 +9,8 @@ import io.netty.channel.Channel;
 @FunctionalInterface
 public interface ConnectionAcceptThrottle {
   /**
-   * The delay value that pauses accepting connections until {@link ServerSocketListener#accept} is
-   * called.
+   * A special delay that means: accept no more connections until {@link
+   * ServerSocketListener#accept} is called.
    */
   long UNTIL_OPENED = Long.MAX_VALUE;
 

@@ -50,8 +50,8 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
               open.decrementAndGet();
               budget.release();
             });
-    // Pause accepting before calling the throttle. If it were paused afterwards, that could undo a
-    // concurrent resume by another thread.
+    // Pause accepting before calling the throttle, because another thread may resume accepting as
+    // soon as the throttle has been called. A later pause would undo that resume.
     ctx.channel().config().setAutoRead(false);
     long waitMs = throttle.onAccepted(connection);
     if (waitMs <= 0) {

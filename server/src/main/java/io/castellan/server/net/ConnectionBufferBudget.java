@@ -24,8 +24,8 @@ final class ConnectionBufferBudget {
   static final String PROPERTY = "castellan.connections.max.buffered.bytes";
 
   /**
-   * The process-wide budget. All listeners share it, because they also share the direct memory that
-   * it protects.
+   * The process-wide limit on memory for connection buffers. All listeners share it, because they
+   * all allocate from the same direct memory.
    */
   static final ConnectionBufferBudget PROCESS =
       new ConnectionBufferBudget(Long.getLong(PROPERTY, PlatformDependent.maxDirectMemory() / 4));
@@ -76,9 +76,9 @@ final class ConnectionBufferBudget {
   }
 
   /**
-   * If the budget is exceeded, removes and returns the account of the connection that has been
-   * stalled longest. The only remaining connection is never chosen, because a single response may
-   * be larger than the budget.
+   * If the buffer budget is exceeded, stops tracking the connection that has been stalled longest
+   * and returns its account. Returns null if only one connection is tracked, because a single
+   * response may be larger than the budget.
    */
   private synchronized @Nullable Account takeOldestIfOver() {
     if (totalBytes <= maxBytes || accounts.size() < 2) {
@@ -96,7 +96,10 @@ final class ConnectionBufferBudget {
     }
   }
 
-  /** One connection's share of the budget. Owned by its event loop. */
+  /**
+   * Tracks how much of the buffer memory budget one connection uses. Owned by the connection's
+   * event loop.
+   */
   final class Account {
     private final Channel channel;
     private final LongSupplier backlogBytes;
@@ -127,9 +130,9 @@ final class ConnectionBufferBudget {
     }
 
     /**
-     * Returns whether this connection should stop reading until the connections that were closed
-     * for exceeding the budget have freed their buffers. The event loop reads all ready sockets
-     * before it runs the tasks that free those buffers.
+     * Returns whether this connection should stop reading because connections that were closed for
+     * exceeding the buffer budget have not freed their memory yet. They free it in event loop
+     * tasks, which run only after the loop has read from all ready sockets.
      */
     boolean shouldYield() {
       return measuredBytes > 0 && releasing.get() > 0;
@@ -179,7 +182,8 @@ final class ConnectionBufferBudget {
           maxBytes);
       releasing.incrementAndGet();
       InboundBackpressureHandler.abort(channel);
-      // This task runs after channelInactive, when the decoder has released its buffers.
+      // Decrement the count in a separate task, which runs after channelInactive has made the
+      // decoder release its buffers.
       channel.eventLoop().execute(releasing::decrementAndGet);
     }
   }

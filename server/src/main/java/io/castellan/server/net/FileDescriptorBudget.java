@@ -8,11 +8,11 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Limits the total number of accepted connections, so that they cannot use up the file descriptors
  * that storage and cluster traffic need. Thread-safe.
  *
- * <p>Connections get the process's limit minus a reserve for outgoing connections and non-segment
- * files, the open segment files, and headroom for more segments. Within that share, each of the
- * three higher {@link Priority} levels may use a few more descriptors than the level below it. If
- * the logs outgrow their headroom while connections hold the rest, they close their least recently
- * used files; see {@link #isExhausted}.
+ * <p>Connections may use the process's limit minus three amounts: the open segment files, headroom
+ * for more segments, and a reserve for outgoing connections and other files. Within that share,
+ * each of the three higher {@link Priority} levels may use a few more descriptors than the level
+ * below it. If the partition logs outgrow their headroom while connections hold the rest, the logs
+ * close their least recently used files; see {@link #isExhausted}.
  */
 public final class FileDescriptorBudget {
   /** Which connections are still accepted when descriptors run short, lowest priority first. */
@@ -38,7 +38,7 @@ public final class FileDescriptorBudget {
 
   /**
    * While a listener has fewer connections than this, its new connections get {@link
-   * Priority#QUIET_LISTENER} priority.
+   * Priority#QUIET_LISTENER} priority, so they are still accepted when file descriptors run short.
    */
   static final int QUIET_CONNECTIONS = 8;
 
@@ -60,8 +60,8 @@ public final class FileDescriptorBudget {
   private static final int MAX_STEP = 256;
 
   /**
-   * The minimum number of client connections, which keeps the server reachable even under a very
-   * low open file limit.
+   * The number of client connections that is always allowed, so that the server stays reachable
+   * even under a very low open file limit.
    */
   private static final int MIN_CLIENTS = 16;
 
@@ -71,8 +71,8 @@ public final class FileDescriptorBudget {
   private final AtomicInteger logFiles = new AtomicInteger();
 
   /**
-   * Holds the process-wide budget, which is created on first use so that binding a port does not
-   * wait for the operating system MXBean.
+   * Holds the process-wide file descriptor budget. It is created on first use, so that binding a
+   * port does not wait for the operating system MXBean to load.
    */
   private static final class ProcessHolder {
     static final FileDescriptorBudget BUDGET =
@@ -103,14 +103,17 @@ public final class FileDescriptorBudget {
   }
 
   /**
-   * Returns whether log files and connections together use so many file descriptors that they have
-   * cut into those reserved for other purposes.
+   * Returns whether log files and connections together use so many file descriptors that the
+   * reserve for other purposes is no longer fully available.
    */
   public boolean isExhausted() {
     return (long) connections.get() + logFiles.get() > processLimit - reserve();
   }
 
-  /** Counts a connection until {@link #release}, unless there are too many for its priority. */
+  /**
+   * Reserves a file descriptor for a new connection until {@link #release} is called. Returns false
+   * if the connection limit for the given priority has been reached.
+   */
   boolean tryAcquire(Priority priority) {
     if (connections.incrementAndGet() > maxConnections(priority)) {
       release();

@@ -71,8 +71,8 @@ final class HalfCloseEpollHandler implements IoHandler {
     }
 
     @Override
-    // The warning cannot be avoided, because the method signature is inherited from Netty's
-    // IoRegistration.
+    // The TypeParameterUnusedInFormals warning cannot be avoided, because the method signature is
+    // inherited from Netty's IoRegistration.
     @SuppressWarnings("TypeParameterUnusedInFormals")
     public <T> T attachment() {
       return epoll.attachment();

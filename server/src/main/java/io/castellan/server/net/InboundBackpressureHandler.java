@@ -45,14 +45,15 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private static final int ORDINARY_HELD_BYTES = 128 * 1024;
 
   /**
-   * The flush size from which written data may still be in the socket's send buffer when the
-   * connection closes. After such a flush, the close waits briefly for the peer to close first.
+   * After a flush of at least this many bytes, data may still be in the socket's send buffer when
+   * the connection is to be closed. The server then waits briefly for the peer to close first.
    */
   private static final int LARGE_FLUSH_BYTES = 16 * 1024;
 
   /**
-   * How much input is still read from a paused NIO connection. Unlike epoll, the JDK's selector
-   * sees a FIN only after all input before it has been read.
+   * How many bytes are still read from a paused NIO connection, so that a client disconnect is
+   * noticed. Unlike epoll, the JDK's selector reports a FIN only after all earlier input has been
+   * read.
    */
   private static final int NIO_READ_AHEAD_BYTES = ORDINARY_HELD_BYTES;
 
@@ -232,8 +233,9 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Passes input to the decoder until the connection is paused or has used up its turn on the event
-   * loop. Returns whether all of the input was passed on; if not, the caller still owns the buffer.
+   * Passes input to the decoder until the connection is paused or must yield the event loop to
+   * other connections. Returns whether all of the input was passed on; if not, the caller still
+   * owns the buffer.
    */
   private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
     while (!paused && !turnOver && !closing) {
@@ -248,7 +250,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
       long largeStartNanos = pacer == null ? 0 : ctx.executor().ticker().nanoTime();
       int bytes = boundaryFinder.nextChunkBytes(input);
       boolean last = bytes == input.readableBytes();
-      // Avoid reading the clock for a request that arrives alone, which is the common case.
+      // Skip the timing if this is the only request to dispatch. That is the common case, and it
+      // saves reading the clock.
       boolean timed = turnChunks > 0 || !last;
       if (timed && !turnTimed) {
         turnTimed = true;
@@ -328,7 +331,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Suppresses the reads that decoders request after an incomplete message while auto-read is off.
+   * Ignores read requests while auto-read is off. Netty's decoders request a read whenever a
+   * message is incomplete, which would defeat the backpressure.
    */
   @Override
   public void read(ChannelHandlerContext ctx) {

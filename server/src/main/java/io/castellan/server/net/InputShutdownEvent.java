@@ -1,9 +1,10 @@
 package io.castellan.server.net;
 
 /**
- * User events that an {@link InboundBackpressureHandler} fires when the peer stops sending, each
- * once and in this order. TCP cannot distinguish a half-closed peer from one that is gone, so both
- * are treated alike. A peer that is gone resets the connection when a response reaches it.
+ * The Netty user events that an {@link InboundBackpressureHandler} fires when the peer stops
+ * sending. Each is fired once, in declaration order. TCP cannot distinguish a half-closed peer from
+ * a disconnected one, so both are treated alike; a disconnected peer resets the connection when a
+ * response reaches it.
  */
 public enum InputShutdownEvent {
   /**

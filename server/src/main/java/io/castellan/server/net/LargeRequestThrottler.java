@@ -34,7 +34,7 @@ final class LargeRequestThrottler {
     this.resumeNanos = loop.ticker().nanoTime();
   }
 
-  /** Returns the pacer of the calling event loop. */
+  /** Returns the large request throttler of the calling event loop. */
   static LargeRequestThrottler of(EventExecutor loop) {
     LargeRequestThrottler pacer = CURRENT.get();
     if (pacer == null || !pacer.loop.equals(loop)) {

@@ -14,7 +14,10 @@ public interface RequestBoundaryFinder {
    */
   int nextChunkBytes(ByteBuf input);
 
-  /** Returns whether the next chunk completes a request that is large enough to be slow. */
+  /**
+   * Returns whether the next chunk of input is the end of a large request, which may be slow to
+   * process.
+   */
   default boolean completesLargeRequest(ByteBuf input) {
     return false;
   }

@@ -29,10 +29,16 @@ import org.jspecify.annotations.Nullable;
  * limit.
  */
 public final class ResponseQueue {
-  /** The maximum number of responses and pushed messages held for a peer that does not read. */
+  /**
+   * The maximum number of responses and unsolicited messages, such as watch events, that are queued
+   * for a peer that does not read.
+   */
   static final int MAX_HELD = 1 << 16;
 
-  /** The maximum memory that held messages may use. */
+  /**
+   * The maximum memory for responses and pushed messages that are queued for a peer that does not
+   * read.
+   */
   static final long MAX_HELD_BYTES = 8 << 20;
 
   /** The size of queued, completed responses at which the input is paused. */
@@ -97,17 +103,19 @@ public final class ResponseQueue {
   }
 
   /**
-   * Reserves the slot for a request of negligible size that was just read. Call on the event loop.
+   * Reserves a place in the response order for a request that was just read and whose memory use is
+   * negligible. Call on the event loop.
    */
   public OneShotResponseHandle next() {
     return next(0, 1);
   }
 
   /**
-   * Reserves the slot for the request that was just read. Call on the event loop.
+   * Reserves a place in the response order for the request that was just read. Call on the event
+   * loop.
    *
    * @param requestBytes the memory that the request holds until its response is sent
-   * @param weight the request's weight towards {@code maxOutstanding}
+   * @param weight how much the request counts towards {@code maxOutstanding}
    */
   public OneShotResponseHandle next(int requestBytes, int weight) {
     Slot slot = new Slot(this, requestBytes, weight);
@@ -129,8 +137,8 @@ public final class ResponseQueue {
   }
 
   /**
-   * Flushes the responses of a read burst at once. Call from the connection's {@code
-   * channelReadComplete}.
+   * Flushes, all together, the responses that were written while the event loop was reading from
+   * the socket. Call from the connection's {@code channelReadComplete}.
    */
   public void onReadComplete() {
     inReadBurst = false;
@@ -141,15 +149,16 @@ public final class ResponseQueue {
   }
 
   /**
-   * Like {@link #onReadComplete}, but delays the flush until the event loop has run its pending
-   * tasks and sent their responses on other connections.
+   * Like {@link #onReadComplete}, but delays this connection's flush until the event loop has run
+   * its pending tasks. Responses that those tasks produce for other connections are therefore sent
+   * first.
    */
   public void onReadCompleteAfterTasks() {
     inReadBurst = false;
     if (flushNeeded) {
       Executor loop = channel.eventLoop();
-      // The pending event loop tasks each queue a second task to send their responses. Re-queue the
-      // flush twice so that it runs after those too.
+      // Each pending event loop task queues a second task that sends its response. Passing this
+      // flush through the task queue twice makes it run after those second tasks.
       loop.execute(() -> loop.execute(this::flush));
     }
   }
@@ -216,7 +225,8 @@ public final class ResponseQueue {
       slot.discard();
     }
     slots.clear();
-    // Draining also releases the messages that were held because the peer was not reading.
+    // Because the connection is closing, this call releases the messages that are still queued for
+    // a peer that was not reading.
     drainArrivals();
   }
 
@@ -251,7 +261,8 @@ public final class ResponseQueue {
 
   private void submit(Object slotOrMessage, Executor executor) {
     if (channel.eventLoop().inEventLoop() && inReadBurst && arrivals.isEmpty() && mayWrite()) {
-      take(slotOrMessage); // The write is flushed at the end of the current read burst.
+      // The write is flushed once the event loop has finished reading from the socket.
+      take(slotOrMessage);
       return;
     }
     arrivals.offer(slotOrMessage);
@@ -317,9 +328,9 @@ public final class ResponseQueue {
   }
 
   /**
-   * Writes the completed responses in request order. A response is written only after it has been
-   * taken from the cross-thread hand-over queue, because a watch event or other pushed message may
-   * be ahead of it in that queue and must be sent first.
+   * Writes the completed responses in request order. Other threads pass responses and watch events
+   * to the event loop through one queue. A response is written only after it has left that queue,
+   * so that it cannot overtake an earlier watch event.
    */
   private void writeReady() {
     Slot head;
@@ -427,8 +438,8 @@ public final class ResponseQueue {
     }
 
     /**
-     * Marks this slot's response as ready to write, unless the slot has been discarded. Called when
-     * the event loop takes the slot from the hand-over queue.
+     * Marks this slot's response as ready to write, unless the slot has been discarded. Called on
+     * the event loop when it receives the completed response.
      */
     void onArrived() {
       arrived = state == DONE;

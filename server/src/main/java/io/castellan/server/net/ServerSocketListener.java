@@ -22,7 +22,7 @@ public final class ServerSocketListener implements AutoCloseable {
   /** Socket options. A backlog or buffer size of -1 keeps the OS default. */
   public record SocketOptions(
       int backlog, int sendBufferBytes, int receiveBufferBytes, boolean keepAlive) {
-    /** The OS defaults, with TCP keepalive enabled. */
+    /** The operating system's default socket options, with TCP keepalive enabled. */
     public static final SocketOptions DEFAULT = new SocketOptions(-1, -1, -1, true);
   }
 
@@ -30,9 +30,9 @@ public final class ServerSocketListener implements AutoCloseable {
       new WriteBufferWaterMark(256 * 1024, 1024 * 1024);
 
   /**
-   * Sizes the read buffer according to recent reads. The minimum size fits a typical request; with
-   * a smaller minimum, such a request would need two reads and a copy whenever it followed several
-   * short requests.
+   * Sizes the read buffer according to recent reads, but never below the size of a typical request.
+   * Otherwise a run of short requests would shrink the buffer, and the next typical request would
+   * need two reads and a copy.
    */
   private static final RecvByteBufAllocator RECEIVE_BUFFERS =
       new AdaptiveRecvByteBufAllocator(2048, 2048, 64 * 1024).maxMessagesPerRead(16);

@@ -17,8 +17,8 @@ final class StalledConnectionTimer implements Runnable {
   static final long PERIOD_MS = 60_000;
 
   /**
-   * How many timer periods ({@link #PERIOD_MS}) the connection stays open while it waits for the
-   * server to produce a response.
+   * The maximum number of timer periods ({@link #PERIOD_MS}) that a half-closed or closing
+   * connection stays open while the server has not yet produced its response.
    */
   static final int MAX_SILENT_PERIODS = 10;
 
@@ -69,7 +69,10 @@ final class StalledConnectionTimer implements Runnable {
     }
   }
 
-  /** Returns a number that changes whenever the socket accepts bytes. */
+  /**
+   * Returns a progress marker for the connection's output, which changes whenever more bytes have
+   * been written to the socket.
+   */
   private long position() {
     ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
     return unsent == null ? 0 : unsent.currentProgress() - unsent.totalPendingWriteBytes();

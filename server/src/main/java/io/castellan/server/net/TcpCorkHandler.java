@@ -11,11 +11,12 @@ import io.netty.channel.epoll.EpollSocketChannel;
  * Corks the socket so that a response containing file regions is sent in full packets. Owned by the
  * connection's event loop.
  *
- * <p>Each buffer and file region takes one system call, and with {@code TCP_NODELAY} each call
- * sends its own packet and wakes the peer: two per partition of a fetch, however small. The socket
- * is therefore corked ({@code TCP_CORK}, tcp(7)) for the duration of such a flush only. Data that
- * the socket could not take, or that exceeds Netty's sixteen writes per connection and turn, is
- * sent uncorked afterwards.
+ * <p>Each buffer and each file region takes one system call. With {@code TCP_NODELAY}, each call
+ * sends its own packet and wakes the peer, so a fetch response would take two packets per
+ * partition, however little data it has. The socket is therefore corked ({@code TCP_CORK}, tcp(7)),
+ * but only during a flush that contains a file region. Data that this flush cannot write, because
+ * the socket is full or Netty's limit of sixteen writes in a row is reached, is sent uncorked
+ * afterwards.
  */
 public final class TcpCorkHandler extends ChannelOutboundHandlerAdapter {
   private final EpollSocketChannel channel;
@@ -25,7 +26,7 @@ public final class TcpCorkHandler extends ChannelOutboundHandlerAdapter {
     this.channel = channel;
   }
 
-  /** Adds the handler next to the socket if the transport supports corking. */
+  /** Adds this handler at the head of the pipeline if the transport supports TCP_CORK. */
   public static void install(Channel channel) {
     if (channel instanceof EpollSocketChannel socket) {
       channel.pipeline().addFirst(new TcpCorkHandler(socket));

@@ -26,7 +26,7 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
   private static final int HANDSHAKE = 22;
   private static final int APPLICATION_DATA = 23;
 
-  /** Type (1 byte), version (2), length (2). */
+  /** The size of a TLS record header: type (1 byte), version (2 bytes) and length (2 bytes). */
   private static final int HEADER_BYTES = 5;
 
   private boolean started;
@@ -62,7 +62,10 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Returns the index of an alert record that follows application data, or -1. */
+  /**
+   * Returns the buffer index of a TLS alert record that follows application data, or -1 if there is
+   * none.
+   */
   private int findAlert(ByteBuf input) {
     int position = input.readerIndex();
     while (position < input.writerIndex()) {
@@ -106,9 +109,10 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
       ctx.channel().close();
       return;
     }
-    // Re-queue the end-of-input event twice so that it follows the first decrypted bytes, which the
-    // SslHandler may deliver in a task that it queues after the handshake completes. A handshake
-    // that fails or times out closes the connection.
+    // The end-of-input event must come after the first decrypted bytes, which the SslHandler may
+    // deliver in a task that it queues after the handshake. Passing the event through the task
+    // queue twice puts it behind that task. If the handshake fails or times out, the connection is
+    // closed.
     Executor loop = ctx.executor();
     Runnable fire = () -> ctx.fireUserEventTriggered(InputShutdownEvent.CLOSED);
     tls.handshakeFuture().addListener(done -> loop.execute(() -> loop.execute(fire)));

@@ -16,9 +16,8 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
  */
 public final class YieldingEventLoopExecutor implements Executor {
   /**
-   * The number of queued tasks that are run as one Netty event loop task. Netty checks its time
-   * budget only every 64 event loop tasks, so larger batches of socket writes would delay its
-   * polling for I/O too long.
+   * How many of this executor's tasks are run within one Netty event loop task. The number is small
+   * because Netty checks whether to return to I/O polling only after every 64 event loop tasks.
    */
   static final int BATCH = 2;
 

@@ -175,8 +175,8 @@ public final class AppendOnlyFile implements AutoCloseable {
   }
 
   /**
-   * Returns whether the file can be closed and reopened without losing staged data or a recorded
-   * failure.
+   * Returns whether the file can be closed and reopened safely, because it has no buffered bytes
+   * and no I/O failure that would be forgotten.
    */
   public boolean isIdle() {
     return staged.isEmpty() && failure == null && fsyncFailure == null;
@@ -260,9 +260,9 @@ public final class AppendOnlyFile implements AutoCloseable {
   }
 
   /**
-   * Writes zeros to part of the space from {@link #preallocate}, which may still be a hole. A later
-   * fsync of appends there allocates no blocks, so it needs one device write instead of two or
-   * three.
+   * Writes zeros to part of the space reserved by {@link #preallocate}, which may be sparse. This
+   * allocates the disk blocks in advance, so a later fsync of appended data needs one device write
+   * instead of two or three.
    *
    * @param from the start position, at or after {@link #position}
    */

@@ -31,7 +31,9 @@ import org.xerial.snappy.SnappyError;
 public final class BundledNativeLibraryLoader {
   private static final Logger log = LoggerFactory.getLogger(BundledNativeLibraryLoader.class);
 
-  /** Enough disk space for any of the libraries. */
+  /**
+   * The free disk space that a directory needs, enough to extract any one of the native libraries.
+   */
   private static final long LIBRARY_BYTES = 2 << 20;
 
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -80,8 +82,9 @@ public final class BundledNativeLibraryLoader {
   }
 
   /**
-   * Runs code that loads one of Netty's libraries. Netty reads its work directory only once, and
-   * falls back to pure Java if no directory is usable.
+   * Runs code that loads one of Netty's native libraries, and tells Netty which directory to
+   * extract it to. Netty reads that setting only once, and falls back to pure Java if no directory
+   * is usable.
    */
   public static void loadNetty(Runnable loader) {
     Library netty = new Library("epoll");
@@ -209,8 +212,9 @@ public final class BundledNativeLibraryLoader {
   }
 
   /**
-   * Returns a name that looks like a partition directory marked for deletion. If a crash leaves it
-   * in one of {@code log.dirs}, both Castellan and Apache Kafka still start and remove it.
+   * Returns a name for the temporary extraction directory that looks like a partition directory
+   * marked for deletion. If a crash leaves the directory in one of {@code log.dirs}, both Castellan
+   * and Apache Kafka start normally and delete it.
    */
   private static String privateName() {
     ThreadLocalRandom random = ThreadLocalRandom.current();

@@ -19,10 +19,12 @@ import org.jspecify.annotations.Nullable;
  * recovery files.
  */
 public final class CheckpointFile {
-  /** The suffix of the file while it is being written. */
+  /** The suffix of the temporary file that is written and then renamed to the checkpoint file. */
   public static final String TEMPORARY_SUFFIX = ".tmp";
 
-  /** The maximum size that is read, far above that of any real checkpoint. */
+  /**
+   * The maximum size of a checkpoint file that will be read. Real checkpoint files are far smaller.
+   */
   public static final long MAX_BYTES = 256L << 20;
 
   private final Path path;

@@ -47,9 +47,9 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * Creates an exception for a failure that leaves the on-disk state unknown, even if the disk is
-   * merely full. It counts as {@link #isFull} only if the file could not be opened for lack of
-   * descriptors.
+   * Creates an exception for a failure that leaves the on-disk state unknown. {@link #isFull} is
+   * false for it even if the disk is full; it is true only if the file could not be opened because
+   * file descriptors ran out.
    *
    * @param action the attempted operation, such as {@code fsync}
    */
@@ -103,15 +103,17 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * Returns whether the operation may succeed later: it is {@link #isFull} or {@link #isMissing}.
+   * Returns whether a retry may succeed, which is the case if a resource was exhausted ({@link
+   * #isFull}) or a file was missing ({@link #isMissing}).
    */
   public boolean isRetriable() {
     return full || isMissing();
   }
 
   /**
-   * Detects EMFILE and ENFILE. The OS's error texts are localized, so in other languages this
-   * checks whether opening an unrelated file fails for the same reason.
+   * Returns whether the exception was caused by running out of file descriptors (EMFILE or ENFILE).
+   * The OS may translate its error text, so if the English text does not match, this checks whether
+   * opening {@code /dev/null} fails with the same text.
    */
   private static boolean isDescriptorExhaustion(IOException cause) {
     if (String.valueOf(cause.getMessage()).contains("Too many open files")) {

@@ -14,9 +14,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates the chain as the JDK does, then verifies the host as Apache ZooKeeper's ZKTrustManager
- * does: a name also matches through its address, and an address through its name if reverse DNS
- * lookups are allowed. Runs as a delegated handshake task, so it may block on DNS.
+ * Validates the certificate chain as the JDK does, then verifies the host as Apache ZooKeeper's
+ * ZKTrustManager does. A host name is also accepted if the certificate matches its IP address. If
+ * reverse DNS lookups are allowed, an IP address is also accepted if the certificate matches its
+ * host name. Runs as a delegated handshake task, so it may block on DNS.
  */
 final class HostVerifyingTrustManager extends X509ExtendedTrustManager {
   private final X509ExtendedTrustManager delegate;

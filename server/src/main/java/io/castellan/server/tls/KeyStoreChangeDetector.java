@@ -21,7 +21,8 @@ final class KeyStoreChangeDetector {
   private final AtomicReference<String> lastFingerprint;
 
   /**
-   * Records the current state of the files.
+   * Creates a detector that takes the current state of the key store and trust store files as its
+   * baseline.
    *
    * @param checkIntervalNanos the minimum interval between checks
    */

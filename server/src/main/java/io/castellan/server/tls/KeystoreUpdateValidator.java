@@ -20,9 +20,10 @@ public final class KeystoreUpdateValidator {
   private KeystoreUpdateValidator() {}
 
   /**
-   * Checks that the new store identifies the broker as the current one does.
+   * Checks that the certificates in the new key store keep the subject and alternative names of the
+   * current ones, unless such changes are allowed.
    *
-   * @throws ConfigException if it does not, or cannot be read
+   * @throws ConfigException if they do not, or the new key store cannot be read
    */
   public static void check(TlsStore current, TlsStore next, AllowedCertificateChanges allowed) {
     List<X509Certificate> before;

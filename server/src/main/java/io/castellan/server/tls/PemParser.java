@@ -92,7 +92,8 @@ final class PemParser {
       throws IOException, GeneralSecurityException {
     EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encrypted);
     AlgorithmParameters parameters = info.getAlgParameters();
-    // For PKCS #5 v2, the name of the actual scheme is in the parameters.
+    // With PBES2 (PKCS #5 v2), the name of the actual encryption scheme is stored in the algorithm
+    // parameters.
     String scheme =
         info.getAlgName().equals("PBES2") && parameters != null
             ? parameters.toString()
@@ -114,7 +115,7 @@ final class PemParser {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
       } catch (InvalidKeySpecException e) {
-        // Try the next algorithm.
+        // The key does not use this algorithm, so try the next one.
       }
     }
     throw new InvalidKeySpecException("the private key uses an unsupported algorithm");

@@ -7,8 +7,9 @@ import java.util.List;
 
 /**
  * Detects from a connection's first byte whether it uses TLS, then removes itself from the
- * pipeline. None of the protocols that share a port with TLS starts with the handshake byte,
- * because a length or server id would have to be in the hundreds of millions.
+ * pipeline. A TLS handshake starts with the byte 22. Plaintext protocols on these ports start with
+ * a length or a server id, which would have to be in the hundreds of millions to begin with that
+ * byte.
  */
 final class PortUnificationHandler extends ByteToMessageDecoder {
   private static final int HANDSHAKE = 22;

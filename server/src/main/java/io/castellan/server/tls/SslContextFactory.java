@@ -129,7 +129,10 @@ final class SslContextFactory {
     throw new GeneralSecurityException("this JVM has no trust manager for certificates");
   }
 
-  /** Trusts the same issuers as a trust manager, and checks revocation as ZooKeeper 3.9 does. */
+  /**
+   * Returns PKIX parameters that trust the same issuers as the given trust manager and check
+   * certificate revocation as ZooKeeper 3.9 does.
+   */
   private static PKIXBuilderParameters parameters(
       X509TrustManager trust, TlsSettings.Revocation revocation) throws GeneralSecurityException {
     PKIXRevocationChecker checker =

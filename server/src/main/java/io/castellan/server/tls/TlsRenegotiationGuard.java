@@ -22,7 +22,9 @@ final class TlsRenegotiationGuard extends ChannelInboundHandlerAdapter {
 
   private TlsRenegotiationGuard() {}
 
-  /** Installs the guard on the server side of a connection whose handshake has just succeeded. */
+  /**
+   * Blocks TLS renegotiation on the server side of a connection whose handshake has just succeeded.
+   */
   static void install(ChannelHandlerContext context) {
     SslHandler tls = context.pipeline().get(SslHandler.class);
     if (tls == null) {

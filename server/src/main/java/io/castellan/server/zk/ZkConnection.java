@@ -54,9 +54,10 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   private static final Logger log = LoggerFactory.getLogger(ZkConnection.class);
 
   /**
-   * Number of outstanding requests at which a connection stops reading. It is high enough for one
-   * pipelining client to fill a group commit. Queued responses share the data tree's byte arrays
-   * and are encoded only while the client is reading.
+   * The number of outstanding requests at which the server stops reading from a connection. It is
+   * high enough for a single pipelining client to fill an fsync batch. Queued responses use little
+   * memory, because they share the data tree's byte arrays and are encoded only while the client is
+   * reading.
    */
   private static final int MAX_OUTSTANDING = 2048;
 
@@ -408,8 +409,8 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
 
   /**
    * Closes the connection after writing the responses and watch events that the ensemble lane has
-   * already queued. The close is always a separate task, because the lane may be running on the
-   * event loop's thread.
+   * already queued. The close is queued behind them as its own task even when called on the event
+   * loop, because the lane may be running inline there.
    */
   @Override
   public void close() {

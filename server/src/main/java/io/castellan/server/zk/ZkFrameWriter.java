@@ -23,7 +23,8 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
   private static final int MAX_BUFFER_BYTES = 64 * 1024;
 
   /**
-   * A client with more unread output than this is disconnected. It catches up when it reconnects.
+   * A client that leaves more than this many bytes unread is disconnected. It can set its watches
+   * again when it reconnects.
    */
   private static final long MAX_UNREAD_BYTES = 32L * 1024 * 1024;
 
@@ -83,10 +84,10 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
   }
 
   /**
-   * Closes the connection if too much output is unread. Responses are held back while the channel
-   * is unwritable, so only watch events can reach the limit. The buffer about to be written is not
-   * counted, because a single response, such as the children of a large znode, may exceed the
-   * limit.
+   * Closes the connection if the client has left too much output unread. Only watch events can
+   * exceed the limit, because responses are not written while the channel is unwritable. The buffer
+   * about to be written is not counted, since one response, such as a long child list, may be
+   * larger than the limit.
    */
   private void closeIfClientNotReading(ChannelHandlerContext context) {
     ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();

@@ -160,7 +160,10 @@ final class ZkSaslAuthenticator {
     }
   }
 
-  /** Replaces DIGEST-MD5 in FIPS mode. Every exchange fails, as in Apache ZooKeeper. */
+  /**
+   * The SASL mechanism that is used instead of DIGEST-MD5 in FIPS mode. It fails every
+   * authentication attempt, as Apache ZooKeeper does.
+   */
   private record FipsDisabledMechanism() implements SaslServerMechanism {
     @Override
     public String name() {
@@ -240,7 +243,7 @@ final class ZkSaslAuthenticator {
           required ? KeeperError.SESSION_CLOSED_REQUIRE_SASL_AUTH : KeeperError.AUTH_FAILED);
     }
 
-    /** Releases the exchange's resources after the connection has closed. */
+    /** Releases the SASL exchange's resources after the connection has closed. */
     void close() {
       if (exchange != null) {
         exchange.close();

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentMap;
  *
  * @param lane the ensemble lane
  * @param clients the connected clients, owned by the ensemble lane
- * @param watchEventExecutors one executor per event loop that delivers watch events to a few
- *     connections at a time; the lane releases them after draining its queue
+ * @param watchEventExecutors one executor per event loop, which delivers watch events to a few
+ *     connections at a time; the lane flushes these executors after draining its queue
  * @param fourLetterWords handles four-letter words
  * @param maxLengthBytes the maximum length of a string or byte array in a request
  * @param sessionlessTimeoutMs how long a connection may stay open without sending its first frame

@@ -335,7 +335,8 @@ public final class ZooKeeperServer implements AutoCloseable {
   private QuorumPeer createQuorumPeer(
       ZooEnsemble ensembleConfig, Storage storage, Lanes lanes, Pipeline pipeline)
       throws IOException {
-    // Reads the transaction log for learner sync, so that those reads block no other lane.
+    // This lane reads the transaction log when a learner syncs, so that those disk reads block no
+    // other lane.
     Lane historyLane = newLane("zk-history");
     historyLane.start();
     QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);

@@ -20,7 +20,7 @@ class BackgroundIoExecutorTest {
   private final List<Integer> ran = new ArrayList<>();
 
   @Test
-  void pausesBetweenTimeSlices() {
+  void pausesAfterTasksHaveRunForOneTimeSlice() {
     for (int i = 0; i < 4; i++) {
       int task = i;
       executor.execute(

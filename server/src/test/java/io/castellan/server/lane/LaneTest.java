@@ -98,7 +98,7 @@ class LaneTest {
   }
 
   @Test
-  void runsEnqueuedTasksAfterWake() throws Exception {
+  void tasksAddedWithEnqueueRunOnceWakeIsCalled() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     for (int round = 0; round < 1000; round++) {
@@ -164,7 +164,7 @@ class LaneTest {
   }
 
   @Test
-  void blockingTaskAndLaterTasksRunOnLaneThread() throws Exception {
+  void executeOnLaneThreadPreventsThatTaskAndLaterOnesFromRunningInline() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -229,7 +229,7 @@ class LaneTest {
   }
 
   @Test
-  void executorPassedToExecuteInlineIsVisibleOnlyDuringThatCall() throws Exception {
+  void inlineCallerExecutorIsNullOutsideTheExecuteInlineCallThatSuppliedIt() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -247,7 +247,7 @@ class LaneTest {
   }
 
   @Test
-  void executeInlineCallerAlsoRunsTasksThatAreQueuedMeanwhile() throws Exception {
+  void threadThatCallsExecuteInlineAlsoRunsTasksQueuedDuringTheCall() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     List<String> ran = new ArrayList<>();
     lane.onDrained(
@@ -265,7 +265,7 @@ class LaneTest {
   }
 
   @Test
-  void taskSubmittedWhileLaneLingersRunsInSameBatch() throws Exception {
+  void taskSubmittedWhileLaneWaitsForMoreWorkJoinsCurrentBatch() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (failedLane, cause) -> {});
     AtomicInteger drained = new AtomicInteger();
     lane.onDrained(drained::incrementAndGet);
@@ -290,7 +290,7 @@ class LaneTest {
   }
 
   @Test
-  void timerScheduledFromCallersThreadFiresOnLanesOwnThread() throws Exception {
+  void timerScheduledByInlineTaskFiresOnLaneThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     CompletableFuture<String> far = new CompletableFuture<>();

@@ -28,7 +28,7 @@ class ReverseOrderResourceCloserTest {
   }
 
   @Test
-  void skipsOnlyResourcesThatAreStillInUseWhenTheyWouldBeClosed() {
+  void doesNotCloseResourceThatIsStillInUseButClosesTheOthers() {
     stack.add(() -> closed.add("socket"));
     stack.addUnlessInUse(() -> closed.add("hung files"), () -> true);
     stack.addUnlessInUse(() -> closed.add("files"), () -> !closed.contains("writer"));

@@ -64,7 +64,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void filterIsInstalledInProcessLoggerContext() {
+  void filterIsInstalledInGlobalLogbackContext() {
     LoggerContext process = (LoggerContext) LoggerFactory.getILoggerFactory();
     assertTrue(
         process.getTurboFilterList().stream()
@@ -129,7 +129,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void loggerPrefixesNameExistingClassesOrPackages() {
+  void loggerNamePrefixesInRateLimitRulesMatchExistingClassesOrPackages() {
     List<String> missing =
         Stream.concat(
                 LogMessageSanitizingFilter.UNLIMITED.stream(),
@@ -183,7 +183,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void newMessageFormatsShareOneRateLimitOnceTooManyFormatsAreTracked() {
+  void untrackedLogStatementsShareOneRateLimitOnceTrackingTableIsFull() {
     for (int i = 0; i < 5000; i++) {
       log.warn("preformatted " + i);
     }

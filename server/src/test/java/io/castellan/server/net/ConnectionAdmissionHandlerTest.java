@@ -58,7 +58,7 @@ class ConnectionAdmissionHandlerTest {
   }
 
   @Test
-  void closedConnectionFreesItsDescriptor() {
+  void closingConnectionAtFileDescriptorLimitAdmitsOneNewConnection() {
     EmbeddedChannel listener = listener(ConnectionAcceptThrottle.OPEN);
     connect(listener, 1000);
     admitted.get(0).close();
@@ -66,7 +66,7 @@ class ConnectionAdmissionHandlerTest {
   }
 
   @Test
-  void openLogFilesLowerConnectionLimitAndCanExhaustFileDescriptorBudget() {
+  void openLogFilesReduceFileDescriptorsAvailableForConnections() {
     budget.addLogFiles(300);
     assertEquals(CLIENTS - 300, connect(listener(ConnectionAcceptThrottle.OPEN), 1000));
     budget.addLogFiles(128 + 3 * 16);

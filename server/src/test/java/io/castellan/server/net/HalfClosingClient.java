@@ -43,8 +43,8 @@ public enum HalfClosingClient {
   }
 
   /**
-   * Returns everything that the server sends until it closes. With TLS 1.3 the requests are sent
-   * together with the end of the handshake.
+   * Sends the requests, half-closes the connection and returns all bytes that the server sends
+   * before closing. With TLS 1.3 the requests are sent together with the end of the handshake.
    *
    * @param trustStore a store created by {@link TestKeyStoreGenerator}
    */

@@ -108,7 +108,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void halfCloseFiresEventImmediatelyAndConnectionClosesAfterLastResponse() {
+  void halfCloseIsSignaledImmediatelyButConnectionStaysOpenUntilLastResponse() {
     TestConnection connection = new TestConnection(1);
     connection.receive(2);
     connection.endInput();
@@ -127,7 +127,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void pausedConnectionWithoutPendingResponsesClosesAtEndOfInput() {
+  void pausedConnectionClosesOnClientHalfCloseIfNoResponseIsPending() {
     TestConnection connection = new TestConnection(1);
     connection.responses.pause(true);
     connection.endInput();
@@ -177,7 +177,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void bufferMemoryLimitDoesNotCloseConnectionWhosePeerResumedReading() {
+  void clientThatResumedReadingIsNotDisconnectedWhenBufferMemoryRunsOut() {
     // Flush the buffered response, as Netty does when the socket becomes writable.
     stalledConnection(2).channel.unsafe().flush();
     for (int i = 0; i < 3; i++) {
@@ -220,7 +220,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void slowLargeRequestDelaysNextLargeRequestButNotSmallOnes() {
+  void slowToDecodeLargeRequestDelaysNextLargeRequestButNotSmallOnes() {
     TestConnection connection = new TestConnection(10);
     List<Integer> chunkBytes = new ArrayList<>();
     connection
@@ -262,7 +262,7 @@ class InboundBackpressureHandlerTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 5, 7, 100})
-  void boundaryFinderFindsFrameEndsForAnyReadSize(int readBytes) {
+  void findsRequestBoundariesHoweverInputIsSplitAcrossReads(int readBytes) {
     ByteBuf stream = Unpooled.buffer();
     List<Integer> ends = new ArrayList<>();
     for (int length : new int[] {3, 0, 1, 300, 0, 0, 9}) {
@@ -295,7 +295,7 @@ class InboundBackpressureHandlerTest {
     return connection;
   }
 
-  /** A server pipeline for requests that consist of one number. */
+  /** A test connection with a server pipeline in which each request is a single number. */
   private final class TestConnection extends ChannelInboundHandlerAdapter {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
     final InboundBackpressureHandler backpressure;

@@ -172,7 +172,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void releasesHeldMessagesWhenConnectionCloses() {
+  void releasesQueuedMessageBuffersWhenConnectionCloses() {
     ByteBuf held = Unpooled.buffer(1);
     ByteBuf pushed = Unpooled.buffer(1);
     OneShotResponseHandle first = responses.next();

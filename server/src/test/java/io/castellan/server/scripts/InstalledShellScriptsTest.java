@@ -24,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the scripts in a mock installation: a copy of the scripts, an empty jar, and a fake java
- * that records its arguments. As a daemon, the fake java creates the ready file and keeps running.
+ * that records its arguments. When started as a daemon, the fake java creates the file that signals
+ * a completed startup and keeps running.
  */
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class InstalledShellScriptsTest {
@@ -122,7 +123,7 @@ class InstalledShellScriptsTest {
    * from newer sources.
    */
   @Test
-  void runsExistingBuildWhenSourcesAreNewer() throws Exception {
+  void launcherWarnsButDoesNotRebuildWhenSourcesAreNewerThanJar() throws Exception {
     write(home.resolve("server/target/castellan-server.jar"), "");
     Files.createDirectories(home.resolve("server/target/lib"));
     Files.setLastModifiedTime(
@@ -222,7 +223,7 @@ class InstalledShellScriptsTest {
   }
 
   @Test
-  void processCommandLineContainsApacheMainClassNames() throws Exception {
+  void processCommandLineContainsApacheKafkaAndZooKeeperMainClassNames() throws Exception {
     Path file = home.resolve("config/server.properties");
 
     assertEquals(0, run(Map.of(), "castellan", "run").exitCode());
@@ -253,9 +254,12 @@ class InstalledShellScriptsTest {
         arguments());
   }
 
-  /** In a container, the data directory may be the only writable place. */
+  /**
+   * The broker must start without a directory for its application logs, because in a container only
+   * the data directory may be writable.
+   */
   @Test
-  void foregroundBrokerStartsWithUnusableLogDir() throws Exception {
+  void foregroundBrokerStartsEvenIfLogDirEnvironmentVariableNamesUnusablePath() throws Exception {
     String file = home.resolve("config/server.properties").toString();
     Path notDirectory = write(dir.resolve("file"), "");
     Map<String, String> environment = Map.of("LOG_DIR", notDirectory + "/log");

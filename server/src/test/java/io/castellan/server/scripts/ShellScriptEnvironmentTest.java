@@ -182,8 +182,8 @@ class ShellScriptEnvironmentTest {
     write(zooCfg, "dataDir=" + dir + "\ndynamicConfigFile=" + dynamic + "\n");
     write(dir.resolve("myid"), "2\n");
     try (ServerSocket clientPortSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      // The script prints the client address before it connects, so it is enough for this port to
-      // reset every connection.
+      // The test checks only the address that the script prints before it connects, so this fake
+      // server can simply reset every connection.
       Thread rejecter = new Thread(() -> rejectAll(clientPortSocket));
       rejecter.start();
       int port = clientPortSocket.getLocalPort();

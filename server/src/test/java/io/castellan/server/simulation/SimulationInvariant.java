@@ -7,7 +7,7 @@ package io.castellan.server.simulation;
 @FunctionalInterface
 public interface SimulationInvariant {
   /**
-   * Checks the property.
+   * Checks that the invariant holds.
    *
    * @throws AssertionError describing the violation
    */

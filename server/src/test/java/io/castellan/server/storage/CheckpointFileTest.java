@@ -15,7 +15,7 @@ class CheckpointFileTest {
   @TempDir Path directory;
 
   @Test
-  void writeReplacesWholeText() {
+  void writeReplacesEntireFileContents() {
     CheckpointFile checkpoint = new CheckpointFile(directory.resolve("epoch"));
     assertNull(checkpoint.read());
     checkpoint.write("a long first text");

@@ -197,7 +197,7 @@ class TlsContextTest {
   }
 
   @Test
-  void reportsStoreFileChangeOnce() throws Exception {
+  void modifiedKeyStoreFileIsReportedAsChangedOnlyOnce() throws Exception {
     Path file = Files.writeString(directory.resolve("watched.pem"), "one");
     KeyStoreChangeDetector changeDetector =
         new KeyStoreChangeDetector(settings(keys(file, "", ""), NONE), 0);

@@ -65,7 +65,10 @@ class TlsHostnameVerificationTest {
     return map;
   }
 
-  /** Connects to a server whose certificate is the one that the client trusts. */
+  /**
+   * Returns whether the client completes a TLS handshake when it connects by the given host name.
+   * The server always presents a certificate that the client trusts.
+   */
   private static boolean accepts(TlsSettings client, String host) {
     TlsSettings server = kafka(client.trust().location());
     return InMemoryTlsHandshake.succeeds(

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests a second handshake on a connection to an echo server behind a {@link ListenerTlsMode}. */
+/**
+ * Tests TLS renegotiation and key updates against an echo server that is set up with {@link
+ * ListenerTlsMode}.
+ */
 class TlsRenegotiationTest {
   @TempDir private static Path directory;
   private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
@@ -48,7 +51,8 @@ class TlsRenegotiationTest {
   void tls12RenegotiationIsRejected(boolean allowPlaintext) throws Exception {
     TlsContext tls = tls("TLSv1.2");
     int port = serve(new ListenerTlsMode(tls, allowPlaintext));
-    // The second connection resumes the session of the first.
+    // Test both a full handshake and a resumed one: the second connection resumes the TLS session
+    // of the first.
     for (int i = 0; i < 2; i++) {
       try (SSLSocket socket = (SSLSocket) tls.socket("127.0.0.1", port)) {
         assertEquals(7, echo(socket));

@@ -75,7 +75,7 @@ final class BandwidthLimitingProxy implements AutoCloseable {
               try {
                 task.run();
               } catch (IOException closed) {
-                // either side closed the connection
+                // The client or the target closed the connection, so stop forwarding.
               }
             },
             "throttling-proxy");

@@ -74,7 +74,7 @@ class EnsembleAdminCommandsTest {
 
       String after = ensemble.adminCommand(leader, "observers");
       assertEquals(0, counter(after, "requests"), after);
-      // Pings continue to be counted after the reset.
+      // The packet counters need not be zero, because pings are still counted after the reset.
       assertTrue(counter(after, "packets_received") < writes, after);
       assertTrue(counter(after, "packets_sent") < writes, after);
       assertEquals(counter(before, "established"), counter(after, "established"));

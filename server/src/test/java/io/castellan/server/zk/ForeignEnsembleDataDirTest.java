@@ -28,7 +28,7 @@ class ForeignEnsembleDataDirTest {
    * would win the next election and overwrite this ensemble's data.
    */
   @Test
-  void serverWithOtherEnsemblesLaterEpochDataStopsWithoutAffectingEnsemble() throws Exception {
+  void serverWithHigherEpochFromAnotherEnsembleStopsWhileOthersKeepServing() throws Exception {
     createForeignData(3, 1);
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0).with("initLimit", "15").with("syncLimit", "10")) {
@@ -58,7 +58,7 @@ class ForeignEnsembleDataDirTest {
    * transactions, but different contents.
    */
   @Test
-  void otherEnsemblesDataWithSameEpochIsReplacedAfterDigestMismatch() throws Exception {
+  void serverWithAnotherEnsemblesDataResyncsFromLeaderAfterDigestMismatch() throws Exception {
     createForeignData(1, 4);
     try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0)) {
       ensemble.startAll();

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests well-formed but invalid input from unknown quorum peers, and invalid reconfig requests from
- * clients.
+ * Tests how the server reacts to quorum messages from unknown peers that parse correctly but have
+ * invalid contents, and to invalid reconfig requests from clients.
  */
 // javac warns because ZooKeeper.close() can throw InterruptedException.
 @SuppressWarnings("try")
@@ -74,7 +74,8 @@ class MisbehavingQuorumPeerTest {
                 "server.1=a:1:2\ngroup.1=1\nweight.1=-1\nversion=7fffffffffffffff")) {
           peer.getOutputStream().write(vote(config));
         }
-        // Server 1 replies to a non-voter's vote, so a reply shows that it is reading the votes.
+        // Wait for server 1 to reply, which shows that it is reading the votes. It replies even
+        // though the sender is not a voter.
         peer.getInputStream().read();
         ensemble.start(2);
         ensemble.awaitLeader();
@@ -95,7 +96,10 @@ class MisbehavingQuorumPeerTest {
         });
   }
 
-  /** The leader computes the requested configuration before it checks the client's permissions. */
+  /**
+   * Even an unauthorized client reaches the weight validation, because the leader computes the
+   * requested configuration before it checks permissions.
+   */
   @Test
   void rejectsReconfigWithInvalidWeights() throws Exception {
     try (TestEnsemble ensemble = reconfigurableEnsemble()) {

@@ -48,8 +48,8 @@ class MntrMetricsCoverageTest {
           "restore_rate_limited_count",
           "restore_time",
           // These metrics need not increase: they are instantaneous values, or latencies that round
-          // to 0 ms on a fast disk. The readlatency and updatelatency metrics cover the same
-          // requests.
+          // to 0 ms on a fast disk. Request latency is checked through readlatency and
+          // updatelatency instead.
           "outstanding_requests",
           "avg_latency",
           "min_latency",
@@ -214,8 +214,8 @@ class MntrMetricsCoverageTest {
   }
 
   /**
-   * Exercises the TLS metrics with plaintext clients and with three stalled handshakes against a
-   * limit of two.
+   * Exercises the TLS metrics by connecting plaintext clients and by stalling three handshakes when
+   * only two may be in progress.
    */
   private void checkTlsMetrics(Path path) throws Exception {
     Path keys = TestKeyStoreGenerator.make(path.resolve("server.p12"), "CN=server", "");
@@ -261,7 +261,8 @@ class MntrMetricsCoverageTest {
             }
           },
           "unsuccessful_handshake",
-          // The plaintext connection that runs mntr increases this counter itself.
+          // This counter needs no workload, because the plaintext connection that runs mntr
+          // increases it.
           "non_mtls_local_conn_count");
       assertIncreases(
           server,

@@ -33,8 +33,8 @@ final class ScriptedZabFollower implements AutoCloseable {
   private long electionEpoch;
 
   /**
-   * Starts the future leader, accepts its election connection, echoes its vote, and connects to its
-   * quorum port.
+   * Starts the server that is to become leader, accepts its election connection, votes for it, and
+   * connects to its quorum port.
    *
    * @param id this follower's server id
    */

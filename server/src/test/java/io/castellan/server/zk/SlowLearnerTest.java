@@ -24,8 +24,8 @@ class SlowLearnerTest {
   @TempDir Path directory;
 
   /**
-   * The sync takes about seven seconds, which is longer than the five seconds of silence that
-   * initLimit and syncLimit together allow.
+   * The sync takes about seven seconds, while initLimit and syncLimit add up to only five. It must
+   * still succeed, because those limits apply only while no data arrives.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -66,8 +66,8 @@ class SlowLearnerTest {
   }
 
   /**
-   * The leader cannot wait for a socket write to fail to detect the hung learner, because its PINGs
-   * keep fitting in the socket buffers for many minutes.
+   * The leader must detect the hung learner with a timeout. Socket writes would not fail for many
+   * minutes, because the leader's PINGs are small and fit in the socket buffers.
    */
   @Test
   void leaderStopsWaitingForLearnerThatHangsAfterNewLeader() throws Exception {

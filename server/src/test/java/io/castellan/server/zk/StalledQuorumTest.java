@@ -26,7 +26,8 @@ class StalledQuorumTest {
    * would expire.
    */
   @Test
-  void servesIdleClientsWhileOutstandingLimitIsExceeded() throws Exception {
+  void clientWithoutPendingRequestsIsServedWhileGlobalOutstandingLimitIsExceeded()
+      throws Exception {
     try (TestEnsemble ensemble =
             new TestEnsemble(directory, 2, 0)
                 .with("globalOutstandingLimit", String.valueOf(OUTSTANDING_LIMIT))

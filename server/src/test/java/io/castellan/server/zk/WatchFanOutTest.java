@@ -35,8 +35,8 @@ class WatchFanOutTest {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * The test passes if any round has no stall, because a stall caused by the server would occur in
-   * every round.
+   * The number of times the measurement is repeated. One round without a stall is enough to pass,
+   * because a stall caused by the server would occur in every round.
    */
   private static final int ROUNDS = 4;
 

@@ -49,7 +49,7 @@ class ZkDeletedDataFilesTest {
   }
 
   @Test
-  void takesSnapshotWhenTxnLogIsTruncated() throws Exception {
+  void takesSnapshotWhenTxnLogFileIsEmptiedWhileServerRuns() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");
@@ -63,7 +63,7 @@ class ZkDeletedDataFilesTest {
   }
 
   @Test
-  void rewritesDeletedSnapshots() throws Exception {
+  void takesNewSnapshotWhenAllSnapshotFilesAreDeleted() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");

@@ -71,8 +71,8 @@ class ZkEnsembleIntegrationTest {
   }
 
   /**
-   * An orchestrator may publish a new container's host name only after the client port has
-   * responded.
+   * The client port must respond before the election port is bound, because an orchestrator may add
+   * a new container's host name to DNS only after a health check on the client port succeeds.
    */
   @Test
   void servesFourLetterWordsWhileRetryingElectionPortBind() throws Exception {
@@ -157,8 +157,8 @@ class ZkEnsembleIntegrationTest {
   }
 
   /**
-   * A server that was paused may revalidate a session whose client has long since moved to another
-   * server.
+   * A session can move unexpectedly: a server that resumes after a pause may process an old connect
+   * request and take the session from the server that the client now uses.
    */
   @Test
   void writeAfterSessionMovedClosesConnectionAndAllowsReconnect() throws Exception {
@@ -216,8 +216,8 @@ class ZkEnsembleIntegrationTest {
   }
 
   /**
-   * Leaked outstanding requests would make a server stop reading from clients after a few leader
-   * changes.
+   * Requests that are lost with the leader must stop counting as outstanding. Otherwise, after a
+   * few leader changes, the server would reach its limit and stop reading from clients.
    */
   @Test
   void leaderLossReleasesOutstandingRequests() throws Exception {

@@ -116,7 +116,8 @@ class ZkMisbehavingClientTest {
         assertEquals(0, client.receiveAll().length);
       }
       try (RawZkClient client = connect(server)) {
-        // ZOOKEEPER-4858: a check outside a multi could corrupt the leader's outstanding changes.
+        // A check operation outside a multi is rejected, because it could corrupt the leader's
+        // outstanding changes (ZOOKEEPER-4858).
         client.send(1, OpCode.CHECK, new Check.Request("/", 0)::write);
         assertEquals(-6, client.receive().header().err());
         assertEquals(0, client.receiveAll().length);
@@ -166,7 +167,9 @@ class ZkMisbehavingClientTest {
   void disconnectsClientThatDoesNotReadWatchEvents() throws Exception {
     String path = "/" + "n".repeat(60_000);
     int events = 1500;
-    int sessionTimeoutMs = 600_000; // session expiry must not be what closes the connection
+    // Use a long session timeout, so that the connection is closed for unread events and not
+    // because the session expired.
+    int sessionTimeoutMs = 600_000;
     Map<String, String> config = Map.of("maxSessionTimeout", Integer.toString(sessionTimeoutMs));
     try (TestZkServer server = TestZkServer.start(directory, config);
         RawZkClient nonReading = server.rawClient();
@@ -176,7 +179,8 @@ class ZkMisbehavingClientTest {
       assertEquals(0, nonReading.receive().header().err());
       writer.send(1, OpCode.CREATE, new Create.Request(path, null, Acl.OPEN, 0)::write);
       assertEquals(0, writer.receive().header().err());
-      // At 60 kB per event, about 560 events reach the 32 MiB limit; socket buffers hold some more.
+      // Each watch event is 60 kB, so about 560 events reach the 32 MiB limit on unread output.
+      // Send more than that, because the socket buffers absorb some.
       for (int i = 0; i < events; i++) {
         writer.send(2 + i, OpCode.SET_DATA, new SetData.Request(path, null, -1)::write);
         assertEquals(0, writer.receive().header().err());
@@ -203,7 +207,8 @@ class ZkMisbehavingClientTest {
       try (RawZkClient client = server.rawClient()) {
         client.connect(0, new byte[16], 10_000);
         for (int xid = 1; xid <= 20; xid++) {
-          // These requests succeed because only one of them is in flight at a time.
+          // These requests stay within largeRequestMaxBytes, because only one of them is in flight
+          // at a time.
           client.send(xid, OpCode.SET_DATA, new SetData.Request("/", new byte[2000], -1)::write);
           assertEquals(0, client.receive().header().err());
         }
@@ -211,8 +216,8 @@ class ZkMisbehavingClientTest {
         client.awaitClose();
       }
       for (int i = 0; i < 3; i++) {
-        // SASL requests bypass the request pipeline. Check that their bytes do not keep counting
-        // toward the limit on large requests.
+        // SASL requests take a different code path from other requests. Check that their bytes no
+        // longer count toward largeRequestMaxBytes once they are finished.
         try (RawZkClient client = server.rawClient()) {
           client.connect(0, new byte[16], 10_000);
           client.send(1, OpCode.SASL, new Sasl.Request(new byte[2000])::write);
@@ -231,7 +236,8 @@ class ZkMisbehavingClientTest {
   }
 
   @Test
-  void pipelinedLargeReadsDoNotTriggerUnreadOutputLimit() throws Exception {
+  void clientThatPipelinesLargeReadsReceivesAllResponsesWithoutBeingDisconnected()
+      throws Exception {
     int times = 60;
     byte[] data = new byte[900_000];
     try (TestZkServer server = TestZkServer.start(directory);

@@ -101,8 +101,8 @@ class ZkObserverSyncTest {
   }
 
   /**
-   * A voter's acknowledgements must also cover the transactions that it held only in memory as an
-   * observer.
+   * An observer with syncEnabled=false keeps transactions only in memory. When it becomes a voter
+   * it must write them to disk, because its ACKs imply that all earlier transactions are durable.
    */
   @Test
   void observerWithSyncDisabledPersistsStateWhenPromotedToVoter() throws Exception {

@@ -53,7 +53,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void rejectsMultiReadThatRepeatsLargeZnode() throws Exception {
+  void rejectsMultiReadThatFetchesLargeZnodeTooManyTimes() throws Exception {
     client.create("/big", new byte[500_000], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     assertThrows(
         KeeperException.BadArgumentsException.class,
@@ -63,7 +63,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void rejectsMultiReadThatRepeatsLongChildList() throws Exception {
+  void rejectsMultiReadThatFetchesLongChildListTooManyTimes() throws Exception {
     client.multi(
         IntStream.range(0, 1_000).mapToObj(i -> create("/" + "n".repeat(100) + i)).toList());
     assertThrows(
@@ -74,7 +74,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void limitsSizeOfAclEntriesExpandedFromAuthSchemePerRequest() throws Exception {
+  void rejectsRequestWhoseAuthSchemeAclsExpandToTooManyEntries() throws Exception {
     for (int i = 0; i < 100; i++) {
       client.addAuthInfo("digest", ("user" + i + ":secret").getBytes(StandardCharsets.UTF_8));
     }
@@ -113,7 +113,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void rejectsMultiThatRecomputesQuotaUsageTooOften() throws Exception {
+  void rejectsMultiThatTriggersTooManyQuotaUsageRecounts() throws Exception {
     client.multi(List.of(create("/t"), create("/zookeeper/quota/t")));
     client.multi(IntStream.range(0, 2_000).mapToObj(i -> create("/t/" + i)).toList());
     String stats = "/zookeeper/quota/t/zookeeper_stats";

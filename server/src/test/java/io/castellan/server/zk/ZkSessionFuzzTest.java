@@ -51,7 +51,7 @@ class ZkSessionFuzzTest {
   @TempDir Path directory;
 
   @Test
-  void keepsServingAfterMutatedSessions() throws Exception {
+  void keepsServingAfterClientsSendRandomlyCorruptedRequests() throws Exception {
     long seed = SEED;
     try (TestZkServer server =
         TestZkServer.start(directory, Map.of("extendedTypesEnabled", "true"))) {

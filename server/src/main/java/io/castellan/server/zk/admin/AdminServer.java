@@ -229,8 +229,8 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
     try {
       text = AdminServerJsonWriter.of(fields);
     } catch (UncheckedIOException e) {
-      // An uncaught exception on the ensemble lane would stop the server, which a read-only command
-      // must not do.
+      // Respond with an error instead of throwing, because an uncaught exception on the ensemble
+      // lane would stop the server.
       log.error("Failed to serialize the AdminServer response as JSON command={}", name, e);
       call.respond(INTERNAL_SERVER_ERROR, null, "");
       return;

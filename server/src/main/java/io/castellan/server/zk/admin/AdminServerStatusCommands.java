@@ -73,7 +73,10 @@ final class AdminServerStatusCommands {
         large(List.of("stats", "stat"), onLaneThenSizes(this::stats)));
   }
 
-  /** Returns the ensemble commands with the responses that a standalone server gives. */
+  /**
+   * Returns the standalone versions of the AdminServer commands that report on the ensemble, such
+   * as {@code leader} and {@code observers}.
+   */
   private static List<AdminServerCommand> standaloneCommands() {
     return List.of(
         get(
@@ -104,8 +107,8 @@ final class AdminServerStatusCommands {
   }
 
   /**
-   * Reads the fields on the ensemble lane, then adds the directory sizes on the background
-   * executor.
+   * Returns a command action that reads its response fields on the ensemble lane and then adds the
+   * data directory sizes on the background executor.
    */
   private AdminServerCommand.Action onLaneThenSizes(
       Supplier<Map<String, @Nullable Object>> fields) {
@@ -182,8 +185,8 @@ final class AdminServerStatusCommands {
   }
 
   /**
-   * Runs {@code monitor}. It is the only command for which Apache ZooKeeper returns status 500
-   * without a quorum.
+   * Runs the {@code monitor} command. If the server has no quorum, it returns HTTP status 500;
+   * Apache ZooKeeper does so only for this command.
    */
   private void monitor(HttpRequestContext call, Consumer<AdminServerCommandResponse> response) {
     context.query(

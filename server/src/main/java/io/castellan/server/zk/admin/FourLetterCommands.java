@@ -12,7 +12,9 @@ import java.util.function.Supplier;
 
 /** Executes four-letter words. Its methods may be called from any thread. */
 public final class FourLetterCommands {
-  /** The output on an ensemble member that has no leader. */
+  /**
+   * The response to a four-letter word when the server is an ensemble member that has no leader.
+   */
   private static final String NOT_SERVING = ZkAdminCommandContext.NOT_SERVING + "\n";
 
   private final ZkAdminCommandContext context;
@@ -74,7 +76,8 @@ public final class FourLetterCommands {
               output, () -> FourLetterStatFormatter.serverAndClients(release, clients, ensemble));
       case CONS -> onLane(output, () -> FourLetterStatFormatter.connections(clients));
       case DUMP -> onLane(output, () -> FourLetterDumpFormatter.of(release, clients, ensemble));
-      // For this command only, Apache ZooKeeper omits the newline after the not-serving message.
+      // For the hash command only, Apache ZooKeeper omits the newline after its "not currently
+      // serving requests" message.
       case HASH ->
           onLane(
               text ->
@@ -100,8 +103,8 @@ public final class FourLetterCommands {
                 context.resetServerStats();
                 return "Server stats reset.\n";
               });
-      // Neither has output here: stmk is handled by setTraceMask() once its argument is decoded,
-      // and a telnet interrupt gets no response.
+      // These two commands produce no output here: stmk is handled by setTraceMask() once its
+      // argument is decoded, and a telnet interrupt gets no response.
       case STMK, TELNET_INTERRUPT -> output.accept("");
     }
   }

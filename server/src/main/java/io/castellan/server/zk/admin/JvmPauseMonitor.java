@@ -26,7 +26,10 @@ final class JvmPauseMonitor {
     this.metrics = metrics;
   }
 
-  /** Starts the next sleep. Call on the monitor's lane. */
+  /**
+   * Schedules the pause monitor's next wake-up; a late wake-up indicates a JVM or host pause. Call
+   * on the monitor's lane.
+   */
   void sleep() {
     sleepStartNanos = lane.clock().nanoTime();
     lane.schedule(config.pauseSleepMs(), this::wake);

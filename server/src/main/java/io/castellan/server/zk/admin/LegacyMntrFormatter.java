@@ -10,7 +10,9 @@ import java.lang.management.ManagementFactory;
 final class LegacyMntrFormatter {
   private LegacyMntrFormatter() {}
 
-  /** Returns the lines for state that the ensemble lane owns. Call on that lane. */
+  /**
+   * Returns the {@code mntr} lines that report state owned by the ensemble lane. Call on that lane.
+   */
   static String serverMetricLines(TextRelease release, ZkAdminCommandContext context) {
     var stats = context.clients().stats();
     StringBuilder text = new StringBuilder(512);
@@ -31,7 +33,8 @@ final class LegacyMntrFormatter {
   }
 
   /**
-   * Returns the remaining lines, whose values are slow to obtain or safe to read from any thread.
+   * Returns the {@code mntr} lines that are built outside the ensemble lane, because their values
+   * are slow to obtain or safe to read from any thread.
    */
   static String systemMetricLines(TextRelease release, ZkAdminCommandContext context) {
     StringBuilder text = new StringBuilder(128);

@@ -112,7 +112,8 @@ public record ZkConfigSummary(
         bytes += Files.size(file);
       }
     } catch (IOException | DirectoryIteratorException concurrentlyDeleted) {
-      return bytes; // a file was purged or the directory is missing; return the partial sum
+      // A file was purged or the directory is missing, so return the total size counted so far.
+      return bytes;
     }
     return bytes;
   }

@@ -112,7 +112,10 @@ public final class ZkServerGauges {
     };
   }
 
-  /** Returns a count from the leader's learner table, or 0 if this server is not the leader. */
+  /**
+   * Returns a count of the learners connected to this leader, or 0 if this server is not the
+   * leader.
+   */
   private static int learnerCount(
       ZkWritePipeline ensemble, ToIntFunction<ConnectedLearnerRegistry> count) {
     return ensemble.role() instanceof ZabLeaderRole leading

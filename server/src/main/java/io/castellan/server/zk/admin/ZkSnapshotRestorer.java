@@ -168,8 +168,8 @@ public final class ZkSnapshotRestorer {
     }
 
     /**
-     * Deletes the partial file without waiting for the rest of the body, because the disk may be
-     * full.
+     * Deletes the partly uploaded snapshot file immediately, without waiting for the rest of the
+     * request body, because the disk may be full.
      */
     private void discardFile() {
       closeFile();

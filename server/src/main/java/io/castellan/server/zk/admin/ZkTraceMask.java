@@ -10,7 +10,10 @@ import org.slf4j.LoggerFactory;
  * levels do that, so the mask is stored and reported but has no effect.
  */
 final class ZkTraceMask {
-  /** Apache ZooKeeper's default: client requests, quorum packets, sessions and warnings. */
+  /**
+   * Apache ZooKeeper's default trace mask, which selects client requests, quorum packets, sessions
+   * and warnings.
+   */
   private static final long DEFAULT = 0x132;
 
   private static final Logger log = LoggerFactory.getLogger(ZkTraceMask.class);

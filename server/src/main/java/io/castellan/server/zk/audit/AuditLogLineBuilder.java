@@ -92,8 +92,8 @@ final class AuditLogLineBuilder {
   }
 
   /**
-   * Appends a pair. Removes control characters, which could forge another field or line, and
-   * truncates long values.
+   * Appends a key=value field to the audit line. Removes control characters, which could forge
+   * another field or line, and truncates long values.
    */
   private AuditLogLineBuilder with(String key, String value) {
     if (!text.isEmpty()) {

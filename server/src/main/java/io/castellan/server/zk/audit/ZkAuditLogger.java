@@ -107,11 +107,11 @@ public final class ZkAuditLogger {
   }
 
   /**
-   * Logs a single operation.
+   * Writes the audit log line for a single operation.
    *
    * @param resultPath the resulting path, including any sequence number
-   * @param topLevel whether the operation is outside a multi; only then is the type of a sequential
-   *     or TTL znode logged
+   * @param topLevel true if the operation is not part of a multi. Inside a multi, the znode type of
+   *     a sequential or TTL znode is not logged.
    */
   private void onOperation(
       Requester requester, MultiOp op, String resultPath, boolean topLevel, boolean failed) {

@@ -114,9 +114,9 @@ public record ZkAclChecker(boolean skipAcl, ZkAuthSchemeRegistry schemes) {
   }
 
   /**
-   * Returns whether removing duplicates would compare a null scheme or id with that of an earlier
-   * entry. Apache ZooKeeper removes duplicates before it validates, and returns a marshalling error
-   * in that case.
+   * Returns whether Apache ZooKeeper would reject this ACL with a marshalling error. It removes
+   * duplicate entries before validating them, and fails if it has to compare a null scheme or id
+   * with an earlier entry.
    */
   private static boolean hasNullInDuplicate(List<Acl> acl) {
     if (acl.size() < 2) {

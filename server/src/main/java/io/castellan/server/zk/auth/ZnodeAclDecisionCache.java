@@ -14,8 +14,8 @@ import java.util.Map;
  */
 public final class ZnodeAclDecisionCache {
   /**
-   * If the number of ACL entries times the number of client ids is at most this value, scanning the
-   * ACL is cheaper than a cache lookup.
+   * The cache is bypassed when the number of ACL entries multiplied by the number of client ids is
+   * at most this value, because scanning the ACL is then cheaper than a lookup.
    */
   private static final int MAX_UNCACHED_PAIRS = 16;
 
@@ -23,8 +23,9 @@ public final class ZnodeAclDecisionCache {
   private Map<Key, Boolean> decisions = new HashMap<>();
 
   /**
-   * A cache key. Both lists are immutable and compared by reference, because comparing their
-   * contents would cost as much as the scan.
+   * The key of a cached permission check. The ACL and the list of client ids are immutable and are
+   * compared by reference, because comparing their contents would cost as much as checking the ACL
+   * again.
    */
   private record Key(List<Acl> acl, Permission permission, List<Id> identities) {
     @Override

@@ -26,7 +26,7 @@ public final class QuorumMetrics {
   private final SummaryMetric observerSyncMs;
   private long lastElectionMs;
 
-  /** Registers the metrics, which a standalone server does not have. */
+  /** Registers the quorum metrics. A standalone server does not have them. */
   public QuorumMetrics(MetricRegistry registry) {
     lookingCount = registry.counter("looking_count");
     electionMs = registry.summary("election_time", BASIC);

@@ -11,7 +11,7 @@ import io.castellan.zk.protocol.EventType;
 
 /** The request, session and watch metrics that the ensemble lane updates. Owned by that lane. */
 public final class ZkRequestProcessingMetrics {
-  /** Serialized size of a Stat, which is added to every znode read. */
+  /** The serialized size of a Stat, which is added to the byte count of every znode read. */
   private static final int STAT_BYTES = 68;
 
   private final SingleWriterCounter requestsDequeued;

@@ -13,7 +13,10 @@ public final class ZkResponseSizeStats {
   private final AtomicInteger min = new AtomicInteger(NONE);
   private final AtomicInteger max = new AtomicInteger(NONE);
 
-  /** Records the last, smallest and largest response of one flush. */
+  /**
+   * Records the sizes of the last, the smallest and the largest of the responses that were flushed
+   * together.
+   */
   public void add(int lastBytes, int minBytes, int maxBytes) {
     last.setOpaque(lastBytes);
     int currentMin = min.getOpaque();

@@ -27,7 +27,10 @@ public final class ZkThrottleMetrics {
     throttledOps = registry.counter("throttled_ops");
   }
 
-  /** Records the connection throttle's token deficit at the time of a connect request. */
+  /**
+   * Records how many tokens are missing from the connection throttle's token bucket when a connect
+   * request arrives.
+   */
   public void onConnect(int deficit) {
     tokenDeficit.add(deficit);
   }

@@ -17,8 +17,8 @@ public final class ZnodeNamespaceByteMetrics {
   public static final int MAX_NAMESPACES = 1024;
 
   /**
-   * Longer names get no metrics, because each name is retained forever and repeated in every
-   * scrape.
+   * The maximum length of a top-level znode name that gets its own metrics. It is limited because
+   * each name is retained forever and repeated in every scrape.
    */
   private static final int MAX_NAME_LENGTH = 255;
 
@@ -33,7 +33,10 @@ public final class ZnodeNamespaceByteMetrics {
     this.summarySet = summarySet;
   }
 
-  /** Adds bytes to the namespace of a path. The root belongs to no namespace. */
+  /**
+   * Adds bytes to the count of the path's top-level znode (its namespace). Operations on the root
+   * znode are not counted.
+   */
   void add(String path, long bytes) {
     int slash = path.indexOf('/', 1);
     int end = slash < 0 ? path.length() : slash;

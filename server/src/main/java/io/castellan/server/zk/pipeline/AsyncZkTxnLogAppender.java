@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class AsyncZkTxnLogAppender {
   /**
-   * The largest fsynced batch that the fsyncing thread applies to the data tree itself. Applying
-   * this many writes takes about as long as waking the ensemble lane's thread.
+   * The maximum number of fsynced transactions that the fsyncing thread applies to the data tree
+   * itself, instead of waking the ensemble lane's thread. Applying this many takes about as long as
+   * that wake-up.
    */
   private static final int MAX_INLINE_APPLY = 16;
 
@@ -120,9 +121,9 @@ final class AsyncZkTxnLogAppender {
   }
 
   /**
-   * Makes the calling event loop run the txnlog lane's tasks itself once it has finished reading
-   * from its sockets. One fsync then covers all writes that it has read, and no other thread has to
-   * be woken.
+   * Makes the calling event loop append and fsync the transactions itself, after it has finished
+   * reading from its sockets. One fsync then covers all write requests that the loop has just
+   * received, and the txnlog thread need not be woken.
    */
   private void fsyncInline(Runnable task, Executor inlineExecutor) {
     txnlog.enqueue(task);

@@ -18,7 +18,10 @@ import org.slf4j.LoggerFactory;
 public final class ContainerManager {
   private static final Logger log = LoggerFactory.getLogger(ContainerManager.class);
 
-  /** The number of nodes to check before yielding the lane. */
+  /**
+   * The number of container and TTL znodes that one task checks before it lets the lane run other
+   * tasks.
+   */
   private static final int NODES_PER_TASK = 1000;
 
   private final ZkWritePipeline pipeline;
@@ -29,7 +32,10 @@ public final class ContainerManager {
     this.config = config;
   }
 
-  /** Schedules the next check after one interval. Runs on the ensemble lane. */
+  /**
+   * Schedules the next check for empty containers and expired TTL znodes. Runs on the ensemble
+   * lane.
+   */
   public void start() {
     pipeline.lane().schedule(config.intervalMs(), this::checkContainers);
   }

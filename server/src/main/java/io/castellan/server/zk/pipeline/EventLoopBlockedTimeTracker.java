@@ -37,7 +37,8 @@ final class EventLoopBlockedTimeTracker {
   }
 
   /**
-   * Returns the blocked nanoseconds since the last call, including an interval that is still open.
+   * Returns how many nanoseconds event loops were blocked since the last call, including any
+   * blocking that is still in progress.
    */
   long take(long nowNanos) {
     // Read totalNanos before sinceNanos. A blocked interval that ends between the two reads is then

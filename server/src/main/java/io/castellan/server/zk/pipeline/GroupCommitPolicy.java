@@ -20,7 +20,10 @@ public final class GroupCommitPolicy {
 
   private static final int DELAY_IN_FSYNCS = 3;
 
-  /** Average number of concurrent writes per fsync below which there is no delay. */
+  /**
+   * The fsync is not delayed while the average number of concurrent writes per fsync is below this
+   * value.
+   */
   private static final double MIN_CONCURRENCY = 0.5;
 
   private static final int EWMA_DIVISOR = 16;
@@ -31,13 +34,16 @@ public final class GroupCommitPolicy {
   private long averageFsyncNanos;
   private long lastFsyncNanos;
 
-  /** Uses {@code flushDelay} if it is configured, and the adaptive delay otherwise. */
+  /**
+   * Creates a policy that delays each fsync by {@code flushDelay} if that is configured, and
+   * otherwise chooses the delay adaptively.
+   */
   public GroupCommitPolicy(ZooFlush flushConfig) {
     this.flushConfig = flushConfig;
   }
 
   /**
-   * Returns how long to wait for more writes; 0 or less means no wait.
+   * Returns how long to delay the fsync so that it covers more writes; 0 or less means no delay.
    *
    * @param count the number of writes or batches waiting for the fsync
    * @param nowNanos the monotonic clock

@@ -16,7 +16,10 @@ import java.util.function.LongPredicate;
 public record LeaderSessionTrackerAdapter(
     SessionTracker tracker, Clock clock, LongPredicate mayBeRemoteLocalSession)
     implements LeaderSessionTracker {
-  /** Creates an adapter for a server that knows every session. */
+  /**
+   * Creates an adapter that treats every unknown session ID as expired, rather than as a possible
+   * local session of another server.
+   */
   public LeaderSessionTrackerAdapter(SessionTracker tracker, Clock clock) {
     this(tracker, clock, sessionId -> false);
   }

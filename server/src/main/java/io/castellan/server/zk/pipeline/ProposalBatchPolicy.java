@@ -32,8 +32,8 @@ final class ProposalBatchPolicy {
   private Map<Long, Integer> planned = new HashMap<>();
 
   /**
-   * For each session that had writes in the previous batch, how many more writes the next batch
-   * waits for.
+   * The number of further writes that the leader expects from each session before it sends the next
+   * batch. It starts at the session's write count in the previous batch.
    */
   private Map<Long, Integer> expectedWrites = new HashMap<>();
 
@@ -41,7 +41,7 @@ final class ProposalBatchPolicy {
     reset();
   }
 
-  /** Clears all state for a new role. */
+  /** Clears all batching state when the server changes its quorum role. */
   void reset() {
     firstPlannedZxid = NO_ZXID;
     lastPlannedZxid = 0;
@@ -64,8 +64,8 @@ final class ProposalBatchPolicy {
   }
 
   /**
-   * Returns how much longer to delay the proposals of the prepared writes; 0 or less means send
-   * now.
+   * Returns how many more nanoseconds the leader should wait before it proposes the pending writes;
+   * 0 or less means now.
    *
    * @param nowNanos the monotonic clock
    */

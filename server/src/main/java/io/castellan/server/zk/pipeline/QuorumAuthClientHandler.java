@@ -18,11 +18,13 @@ import org.jspecify.annotations.Nullable;
  * The client side of quorum SASL: authenticates this server to a peer, then removes itself from the
  * pipeline. Owned by the connection's event loop.
  *
- * <p>On an election port the hello (the initial message with the server's ID and address) precedes
- * authentication; on a quorum port authentication comes first. The first bytes written show which
- * case applies. The hello's write completes only after authentication, because a sender with
- * nothing more to send then closes the connection, and Apache ZooKeeper would treat an earlier
- * close as a failure.
+ * <p>On an election port, the initial message with the server's ID and address is sent before
+ * authentication; on a quorum port, authentication comes first. The handler tells the two apart by
+ * the first bytes written.
+ *
+ * <p>The write of the initial message is reported as complete only after authentication. The sender
+ * may close the connection as soon as that write completes, and Apache ZooKeeper treats a close
+ * during authentication as a failure.
  */
 final class QuorumAuthClientHandler extends ChannelDuplexHandler {
   /**

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * The server side of quorum SASL: authenticates a connecting peer before any of its messages are
  * processed, then removes itself from the pipeline. Owned by the connection's event loop.
  *
- * <p>Authentication comes first on a quorum port. On an election port it follows the hello, which
- * is held back until it completes. If SASL is not required, unauthenticated peers are accepted.
+ * <p>On a quorum port, authentication comes first. On an election port, the peer first sends its
+ * initial election message, which this handler buffers until authentication completes. If SASL is
+ * not required, unauthenticated peers are accepted.
  */
 final class QuorumAuthHandler extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(QuorumAuthHandler.class);
@@ -137,9 +138,9 @@ final class QuorumAuthHandler extends ByteToMessageDecoder {
   }
 
   /**
-   * If SASL is optional, passes on the peer's buffered initial election message when the connection
-   * closes. A peer that only wants this server to connect back closes right after that message,
-   * without authenticating.
+   * If SASL is optional, passes the peer's buffered initial election message to the next handler
+   * when the connection closes. A peer with a lower server id sends that message and disconnects
+   * without authenticating, so that this server connects back.
    */
   @Override
   protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out)

@@ -71,8 +71,8 @@ public final class QuorumChannelSecurity implements ChannelSecurityInitializer {
     JaasSection section = section(sasl, sasl.learnerSection());
     if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
       String servicePrincipal = sasl.servicePrincipal();
-      // Append "@" to a principal without a realm, because otherwise the whole string would be
-      // parsed as the service name.
+      // Append "@" to a principal that has no realm. Without it, the Kerberos name parser would
+      // treat all of "service/host" as the service name.
       String principal = servicePrincipal.contains("@") ? servicePrincipal : servicePrincipal + "@";
       return new KerberosClientLogin(
           section, host -> KerberosName.parse(principal.replace("_HOST", host)));

@@ -5,8 +5,8 @@ import io.castellan.server.zk.metrics.QuorumMetrics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The monitoring and administration view of this server's place in the ensemble. Must be used on
- * the ensemble lane.
+ * Exposes this server's quorum state, such as its leader and its learners, to monitoring and admin
+ * commands. Must be used on the ensemble lane.
  */
 public interface QuorumPeerMonitoringView {
   long serverId();

@@ -5,7 +5,7 @@ import io.castellan.server.zk.zab.ZabAction;
 /** Executes the Zab actions that occur only in quorum mode, not on a standalone server. */
 public interface QuorumZabActionExecutor {
   /**
-   * Starts executing an action. Called on the ensemble lane.
+   * Starts executing an action requested by the Zab state machine. Called on the ensemble lane.
    *
    * @param next to be run on the ensemble lane if the action completes after this call returns
    * @return whether the action has already completed

@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The requests that this server has forwarded to the leader for its clients. A session's writes
- * return in order, as transactions that carry the session ID and cxid. Transactions of the same
- * session that came through another server are skipped. Owned by the ensemble lane.
+ * Tracks the client requests that this server has forwarded to the leader. A forwarded write comes
+ * back as a transaction and is matched by session ID and cxid, in the order in which the session
+ * sent it. Transactions that the same session submitted through another server are skipped. Owned
+ * by the ensemble lane.
  */
 public final class RequestsForwardedToZkLeader {
   private final Map<Long, Deque<Write>> writes = new HashMap<>();
@@ -26,7 +27,7 @@ public final class RequestsForwardedToZkLeader {
   /** Receives the result of a session revalidation. */
   @FunctionalInterface
   public interface RevalidationCallback {
-    /** Called with the leader's response. */
+    /** Called when the leader has responded whether the session is still alive. */
     void onRevalidated(boolean alive);
   }
 

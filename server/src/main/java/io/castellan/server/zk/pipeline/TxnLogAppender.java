@@ -104,7 +104,10 @@ public final class TxnLogAppender {
     return unsyncedCount;
   }
 
-  /** Returns whether the fsync is due even though more transactions may be queued. */
+  /**
+   * Returns whether the batch has reached its maximum size, so that it must be fsynced now even if
+   * more transactions are queued.
+   */
   boolean isBatchFull() {
     return groupCommitPolicy.isFull(unsyncedCount);
   }

@@ -21,19 +21,22 @@ final class ZabMessageAndTxnFlusher {
     lane.onDrained(this::flush);
   }
 
-  /** Switches to quorum mode. */
+  /**
+   * Switches from standalone to quorum mode, in which Zab messages are flushed along with the
+   * transactions.
+   */
   void join(QuorumZabActionExecutor executor) {
     actionExecutor = executor;
   }
 
-  /** Clears the batching state for a new role. */
+  /** Clears the proposal batching state when the server changes its quorum role. */
   void reset() {
     batchPolicy.reset();
   }
 
   /**
-   * Queues a transaction that this server has prepared for the transaction log. The caller queues
-   * the proposals for it afterwards.
+   * Appends a transaction that this server has prepared to the transaction log's queue. The caller
+   * then queues the Zab proposals for the transaction.
    */
   void log(LoggedTxn txn) {
     log.append(txn);
@@ -74,16 +77,16 @@ final class ZabMessageAndTxnFlusher {
   }
 
   /**
-   * Called when the batching delay ends. It only clears a flag: running any task wakes the lane,
-   * which then checks whether to send the delayed proposals.
+   * Called when the proposal batching delay ends. It only clears a flag, because the lane checks
+   * after every batch of tasks, including this one, whether to send the delayed proposals.
    */
   private void onTimer() {
     timerScheduled = false;
   }
 
   /**
-   * Flushes all held messages and transactions. Messages go first, so that the followers' fsyncs
-   * overlap with the local one.
+   * Flushes all Zab messages and transactions that were delayed for batching. The messages are sent
+   * first, so that the followers fsync at the same time as this server.
    */
   void flushAll() {
     if (actionExecutor != null) {

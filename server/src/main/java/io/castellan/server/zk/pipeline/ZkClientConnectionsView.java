@@ -3,7 +3,10 @@ package io.castellan.server.zk.pipeline;
 import io.castellan.server.zk.tree.ZnodeChange;
 import java.util.List;
 
-/** The server's client connections, as the pipeline sees them. Called on the ensemble lane. */
+/**
+ * The operations that the write pipeline performs on the server's client connections. Called on the
+ * ensemble lane.
+ */
 public interface ZkClientConnectionsView {
   /**
    * Called after a closed or expired session is removed.

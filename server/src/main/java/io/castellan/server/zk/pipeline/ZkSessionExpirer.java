@@ -30,7 +30,7 @@ final class ZkSessionExpirer {
     this.blockedMs = blockedMs;
   }
 
-  /** Starts the check that runs once per tick. */
+  /** Starts checking for expired sessions once per tick. */
   void start() {
     schedule(lane.clock().monotonicMs());
   }

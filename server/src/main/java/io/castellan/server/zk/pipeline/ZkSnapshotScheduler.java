@@ -36,7 +36,10 @@ public final class ZkSnapshotScheduler {
     this.metrics = metrics;
   }
 
-  /** Returns whether {@link #take} would skip a snapshot now. */
+  /**
+   * Returns whether a snapshot is being written, in which case {@link #take} does not start
+   * another.
+   */
   boolean isBusy() {
     return busy.get();
   }

@@ -3,8 +3,8 @@ package io.castellan.server.zk.pipeline;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 
 /**
- * The transaction log as the txnlog lane uses it. Any method may throw a {@link
- * io.castellan.server.storage.StorageException}, after which the log must not be used.
+ * The operations that the txnlog lane performs on the transaction log. Any method may throw a
+ * {@link io.castellan.server.storage.StorageException}, after which the log must not be used.
  */
 public interface ZkTxnLogWriter extends AutoCloseable {
   /**

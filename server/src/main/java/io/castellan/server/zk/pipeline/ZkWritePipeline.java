@@ -152,8 +152,8 @@ public final class ZkWritePipeline {
    */
   public void closeSession(TrackedZkSession session, int cxid, ZkWriteCallback callback) {
     if (!serving) {
-      // While the server is not serving, it cannot propose closeSession. Do not mark the session as
-      // closing, because it would then never expire.
+      // A server that is not serving cannot propose closeSession. Leave the session open so that it
+      // can still expire later; a session marked as closing never expires.
       callback.onLost();
       return;
     }
@@ -174,8 +174,8 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Replaces the tree and the sessions with a state that is already on disk and from which the log
-   * continues.
+   * Replaces the data tree and the sessions. The new state must already be on disk, and the
+   * transaction log continues after its zxid.
    */
   public void replaceTree(ZnodeTree newTree, long zxid) {
     for (Long id : List.copyOf(tree.sessions().keySet())) {
@@ -295,8 +295,8 @@ public final class ZkWritePipeline {
    * @param next runs after the follow-up
    */
   public void onLogLane(Supplier<Runnable> diskTask, Runnable next) {
-    // First send the proposals that are delayed for batching. A reconfig also relies on this,
-    // because the next leader must have every proposal.
+    // First send any proposals that were delayed for batching. This also ensures that, when a
+    // reconfig changes the leader, the next leader has received every proposal.
     flusher.flushAll();
     logAppender.runAfterFsync(diskTask, next);
   }
@@ -359,7 +359,10 @@ public final class ZkWritePipeline {
     return new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
   }
 
-  /** Queues a role's actions behind any earlier ones and executes them. */
+  /**
+   * Queues the actions returned by the current Zab role (such as leader or follower) behind any
+   * earlier ones, and executes them in order.
+   */
   public void execute(List<ZabAction> newActions) {
     for (int i = 0; i < newActions.size(); i++) {
       pendingActions.add(newActions.get(i));
@@ -370,7 +373,7 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Executes the queued actions in order. Actions that are added meanwhile, for example by a
+   * Executes the queued Zab actions in order. Actions that are added meanwhile, for example by a
    * client's next request, go to the end of the queue.
    */
   private void executePendingActions() {
@@ -451,7 +454,10 @@ public final class ZkWritePipeline {
     }
   }
 
-  /** Starts a snapshot unless one is being written or the state is about to be replaced. */
+  /**
+   * Starts a snapshot, unless one is already being written or a pending Zab action may replace the
+   * data tree.
+   */
   public void takeSnapshotIfIdle() {
     if (!snapshots.isBusy()) {
       takeSnapshot();

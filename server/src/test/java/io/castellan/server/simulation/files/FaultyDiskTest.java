@@ -48,7 +48,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void behavesLikeRegularDirectory() throws IOException {
+  void fileOperationsWorkNormallyWhenNoFaultIsInjected() throws IOException {
     Path root = disk().root();
     Path directory = Files.createDirectories(root.resolve("a/b"));
     Files.writeString(directory.resolve("file"), "one\ntwo\n");

@@ -85,8 +85,8 @@ final class SimulatedFileContent {
   }
 
   /**
-   * Writes the fsynced content and a random subset of the dirty pages, with a random size between
-   * the fsynced and the current one.
+   * Writes the file as a power loss might leave it: the fsynced content plus a random subset of the
+   * dirty pages. The file's size is chosen at random between its fsynced size and its current size.
    */
   void copyTornTo(Path target, RandomGenerator random) throws IOException {
     long tornSize = size;
@@ -100,7 +100,7 @@ final class SimulatedFileContent {
           };
     }
     Map<Long, byte[]> torn = new HashMap<>(syncedPages);
-    // each dirty page survives with probability keepThirds / 3
+    // Choose the probability that a dirty page survives the power loss: 0, 1/3, 2/3 or 1.
     int keepThirds = random.nextInt(4);
     for (Long page : dirty) {
       if (random.nextInt(3) < keepThirds) {

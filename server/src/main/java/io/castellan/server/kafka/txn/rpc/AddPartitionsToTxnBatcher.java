@@ -19,7 +19,7 @@ import java.util.function.Function;
 final class AddPartitionsToTxnBatcher {
 
   /**
-   * Identifies the requests that can be batched together.
+   * The key by which AddPartitionsToTxn requests are batched together.
    *
    * @param addsPartitions true to add the partitions, false to only verify them
    */

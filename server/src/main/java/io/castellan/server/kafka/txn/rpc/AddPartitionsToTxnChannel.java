@@ -20,14 +20,14 @@ import java.util.function.Function;
  */
 public final class AddPartitionsToTxnChannel {
   /**
-   * The highest AddPartitionsToTxn version that this broker sends. This version has an error code
-   * for a partition that is not in the transaction.
+   * The highest AddPartitionsToTxn version that this broker sends. Version 5 adds
+   * TRANSACTION_ABORTABLE, which reports a partition that is not in the transaction.
    */
   private static final int MAX_VERSION = 5;
 
   /**
-   * The first version that supports verification. With older brokers verification is skipped, as in
-   * Apache Kafka.
+   * The first AddPartitionsToTxn version that can verify whether a partition is in a transaction.
+   * With older brokers verification is skipped, as in Apache Kafka.
    */
   private static final int MIN_VERIFY_VERSION = 4;
 

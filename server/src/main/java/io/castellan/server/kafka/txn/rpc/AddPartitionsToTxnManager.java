@@ -18,8 +18,8 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * Sends partition verification and add requests to a transaction's coordinator, on this broker or
- * another.
+ * Sends AddPartitionsToTxn requests, which verify or add a partition, to a transaction's
+ * coordinator on this broker or another.
  */
 public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   private final CoordinatorRouter<TransactionCoordinatorShard> shards;

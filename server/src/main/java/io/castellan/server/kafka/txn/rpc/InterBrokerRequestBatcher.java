@@ -39,18 +39,24 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
 
     Class<R> responseType();
 
-    /** Returns the entry's key. A request has at most one entry per key. */
+    /**
+     * Returns the key that identifies a batch entry in the response. A request has at most one
+     * entry per key.
+     */
     K keyOf(E entry);
 
     Record buildRequest(Collection<E> entries);
 
     /**
-     * Completes the entries that have a result in the response, and removes them from the map of
-     * pending entries.
+     * Completes the batch entries for which the response has a result, and removes them from {@code
+     * inFlight}.
      */
     void handleResponse(R response, Map<K, E> inFlight);
 
-    /** Completes an entry that got no result, with an outcome that makes its caller retry. */
+    /**
+     * Completes a batch entry for which the other broker returned no result, reporting a retriable
+     * failure to its caller.
+     */
     void fail(E entry);
 
     /** Returns whether requests can be sent at the negotiated version. */

@@ -23,7 +23,7 @@ public final class TxnMarkerAppender {
   /**
    * A transaction marker for one partition.
    *
-   * @param bumpsEpoch whether the marker has a bumped epoch; see {@link
+   * @param bumpsEpoch whether the marker carries an incremented producer epoch; see {@link
    *     io.castellan.server.kafka.txn.core.TxnMarkers}
    */
   public record Marker(

@@ -72,9 +72,9 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
       if (led != null && led.role().isLeader()) {
         appender.append(led, marker, error -> collector.add(partition, outcomeOf(error)));
       } else if (partitionImage == null) {
-        // A partition that is missing from the metadata was deleted, unless this broker has just
-        // started and has no metadata yet. In that case the transaction state topic is missing from
-        // the metadata too.
+        // If the partition is missing from the metadata, it was either deleted or this broker has
+        // not received any metadata yet. The broker has received metadata if it knows the
+        // transaction state topic.
         boolean deleted = image.topic(TransactionStateTopic.NAME) != null;
         collector.add(partition, deleted ? TxnMarkerOutcome.DONE : TxnMarkerOutcome.RETRY);
       } else {
@@ -98,8 +98,8 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
   static TxnMarkerOutcome outcomeOf(ErrorCode error) {
     return switch (error) {
       case NONE -> TxnMarkerOutcome.DONE;
-      // The marker is not needed: the partition has seen a higher producer epoch, so any open
-      // transaction there is a later one.
+      // The marker is not needed: the partition has already seen a higher epoch of this producer,
+      // so the transaction that the marker would end is no longer open there.
       case INVALID_PRODUCER_EPOCH -> TxnMarkerOutcome.DONE;
       // The marker is not needed: the producer cannot have written transactionally to a log with an
       // old message format.
@@ -120,7 +120,10 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
       this.remaining = new AtomicInteger(markers.partitions().size());
     }
 
-    /** Records an outcome. Must be called once per partition. */
+    /**
+     * Records the outcome of writing the marker to one partition. Must be called once per
+     * partition.
+     */
     void add(TopicPartition partition, TxnMarkerOutcome outcome) {
       outcomes.put(partition, outcome);
       if (remaining.decrementAndGet() == 0) {

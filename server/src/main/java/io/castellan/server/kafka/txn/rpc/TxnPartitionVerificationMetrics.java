@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * The latency and failure count of partition verification and add requests to transaction
- * coordinators. Thread-safe.
+ * The latency and failure count of the AddPartitionsToTxn requests that this broker sends to
+ * transaction coordinators, either to verify or to add partitions. Thread-safe.
  */
 public final class TxnPartitionVerificationMetrics {
   private final ConcurrentSummaryMetric micros = new ConcurrentSummaryMetric();

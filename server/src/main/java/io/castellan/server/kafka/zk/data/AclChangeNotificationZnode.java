@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * resource.
  */
 public final class AclChangeNotificationZnode {
-  /** The parent of notifications for literal patterns. */
+  /** The parent znode of the ACL change notifications for literal resource patterns. */
   public static final String LITERAL_PARENT = "/kafka-acl-changes";
 
-  /** The parent of notifications for prefixed patterns. */
+  /** The parent znode of the ACL change notifications for prefixed resource patterns. */
   public static final String EXTENDED_PARENT = "/kafka-acl-extended-changes";
 
   private static final String NAME_PREFIX = "acl_changes_";
@@ -23,7 +23,10 @@ public final class AclChangeNotificationZnode {
 
   private AclChangeNotificationZnode() {}
 
-  /** Returns the path prefix of the sequential notification znode for a pattern. */
+  /**
+   * Returns the path prefix of the sequential znode that announces an ACL change for a resource
+   * pattern.
+   */
   public static String pathPrefix(ResourcePattern pattern) {
     return (pattern.prefixed() ? EXTENDED_PARENT : LITERAL_PARENT) + "/" + NAME_PREFIX;
   }
@@ -50,7 +53,10 @@ public final class AclChangeNotificationZnode {
     return type.name().toUpperCase(Locale.ROOT);
   }
 
-  /** Returns the changed pattern, or null if the data cannot be parsed. */
+  /**
+   * Parses an ACL change notification and returns the resource pattern whose ACLs changed, or null
+   * if the data cannot be parsed.
+   */
   public static @Nullable ResourcePattern decode(String path, byte @Nullable [] data) {
     if (data == null) {
       return null;
@@ -72,7 +78,10 @@ public final class AclChangeNotificationZnode {
     }
   }
 
-  /** Returns the sequence number of a notification, or -1 if its name has none. */
+  /**
+   * Returns the sequence number in the name of an ACL change notification znode, or -1 if the name
+   * has none.
+   */
   public static long sequence(String name) {
     try {
       return name.startsWith(NAME_PREFIX)

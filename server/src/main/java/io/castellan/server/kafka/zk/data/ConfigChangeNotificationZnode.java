@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigChangeNotificationZnode {
   public static final String PARENT = "/config/changes";
 
-  /** The name prefix of a notification. */
+  /** The name prefix of the sequential znodes that announce a config change. */
   public static final String NAME_PREFIX = "config_change_";
 
-  /** The path prefix of a notification. */
+  /** The path prefix of the sequential znodes that announce a config change. */
   public static final String PREFIX = PARENT + "/" + NAME_PREFIX;
 
   private ConfigChangeNotificationZnode() {}
@@ -31,7 +31,7 @@ public final class ConfigChangeNotificationZnode {
   }
 
   /**
-   * Parses a notification of any version.
+   * Parses a config change notification in any of its format versions.
    *
    * @return the changed entity, such as {@code topics/t}, or null if the data cannot be parsed
    */
@@ -59,7 +59,10 @@ public final class ConfigChangeNotificationZnode {
     return type == null || name == null ? null : type + "/" + name;
   }
 
-  /** Returns the sequence number of a notification, or -1 if its name has none. */
+  /**
+   * Returns the sequence number in the name of a config change notification znode, or -1 if the
+   * name has none.
+   */
   public static long sequence(String name) {
     if (!name.startsWith(NAME_PREFIX)) {
       return -1;

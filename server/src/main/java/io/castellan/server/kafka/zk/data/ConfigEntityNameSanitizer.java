@@ -11,14 +11,16 @@ import java.nio.charset.StandardCharsets;
 public final class ConfigEntityNameSanitizer {
   private ConfigEntityNameSanitizer() {}
 
-  /** Encodes a name. {@code <default>} is left unchanged. */
+  /** URL-encodes a user name or client ID. {@code <default>} is left unchanged. */
   public static String sanitize(String name) {
     return name.equals(EntityConfigZnode.DEFAULT_ENTITY)
         ? name
         : URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
   }
 
-  /** Decodes a name. An invalid encoding is returned unchanged. */
+  /**
+   * URL-decodes a user name or client ID. A name that is not validly encoded is returned unchanged.
+   */
   public static String desanitize(String sanitized) {
     try {
       return URLDecoder.decode(sanitized, StandardCharsets.UTF_8);

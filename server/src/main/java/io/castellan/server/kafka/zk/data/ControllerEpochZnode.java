@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class ControllerEpochZnode {
   public static final String PATH = "/controller_epoch";
 
-  /** The epoch before the first controller is elected. */
+  /** The controller epoch before the first controller is elected. */
   public static final int INITIAL = 0;
 
   private ControllerEpochZnode() {}

@@ -15,7 +15,10 @@ public final class DelegationTokenZnode {
   /** The parent of the token change notifications. */
   public static final String CHANGES = "/delegation_token/token_changes";
 
-  /** The path prefix of a change notification, whose data is the token ID. */
+  /**
+   * The path prefix of the sequential znodes that announce a delegation token change. Their data is
+   * the token ID.
+   */
   public static final String CHANGE_PREFIX = CHANGES + "/token_change_";
 
   private static final int VERSION = 3;

@@ -14,11 +14,11 @@ package io.castellan.server.kafka.zk.data;
 public record KafkaZnodeVersions(
     int brokerVersion, boolean topicIds, int featureVersion, boolean recoveryState) {
 
-  /** The format of Apache Kafka 3.9 with its default config. */
+  /** The znode formats that Apache Kafka 3.9 writes with its default config. */
   public static final KafkaZnodeVersions LATEST = of("3.9");
 
   /**
-   * Returns the format for a protocol version.
+   * Returns the znode formats for an inter-broker protocol version.
    *
    * @param interBrokerProtocolVersion such as {@code 2.7}, {@code 3.9-IV0} or {@code 0.10.2}
    * @throws IllegalArgumentException if the text is not a valid version

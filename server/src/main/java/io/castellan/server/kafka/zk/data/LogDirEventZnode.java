@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogDirEventZnode {
   public static final String PARENT = "/log_dir_event_notification";
 
-  /** The path prefix of a notification. */
+  /** The path prefix of the sequential znodes that report a log directory failure. */
   public static final String PREFIX = PARENT + "/log_dir_event_";
 
   private static final int FAILURE = 1;

@@ -17,10 +17,10 @@ public record ProducerIdBlockZnode(int brokerId, long first, long last) {
   public static final int BLOCK_SIZE = 1000;
 
   /**
-   * Returns the next block.
+   * Returns the next block of producer IDs.
    *
-   * @param current the last block, or null if none has been allocated
-   * @throws ArithmeticException if the IDs are exhausted
+   * @param current the last allocated block, or null if none has been allocated
+   * @throws ArithmeticException if the producer IDs are exhausted
    */
   public static ProducerIdBlockZnode next(@Nullable ProducerIdBlockZnode current, int brokerId) {
     long first = current == null ? 0 : Math.addExact(current.last, 1);
@@ -37,7 +37,10 @@ public record ProducerIdBlockZnode(int brokerId, long first, long last) {
         });
   }
 
-  /** Parses the block, or returns null if none has been allocated. */
+  /**
+   * Parses the producer ID block from the znode's data, or returns null if no block has been
+   * allocated yet.
+   */
   public static @Nullable ProducerIdBlockZnode decode(byte @Nullable [] data) {
     if (data == null || data.length == 0) {
       return null;

@@ -46,7 +46,7 @@ public final class ResourceAclZnode {
     return (prefixed ? PREFIXED : LITERAL) + "/" + type.znodeName();
   }
 
-  /** Returns the path that stores a pattern's ACLs. */
+  /** Returns the path of the znode that stores the ACLs of a resource pattern. */
   public static String path(ResourcePattern pattern) {
     return parent(pattern.type(), pattern.prefixed()) + "/" + pattern.name();
   }

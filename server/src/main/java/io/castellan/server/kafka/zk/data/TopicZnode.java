@@ -90,7 +90,7 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
     ZnodeJsonObject adding = json.objectOrEmpty("adding_replicas");
     ZnodeJsonObject removing = json.objectOrEmpty("removing_replicas");
     SortedMap<Integer, Assignment> partitions = new TreeMap<>();
-    // Thousands of partitions share a few distinct assignments, so reuse the instances.
+    // Many partitions have the same replica list, so let them share one Assignment instance.
     Map<List<Integer>, Assignment> sharedAssignments = new HashMap<>();
     for (String partition : assigned.keys()) {
       List<Integer> replicas = assigned.ints(partition);

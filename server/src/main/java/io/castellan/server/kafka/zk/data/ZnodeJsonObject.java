@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ZnodeJsonObject {
   /**
-   * Field names are not canonicalized, because thousands of them are partition numbers and caching
-   * costs more than it saves.
+   * Jackson's caching of field names is disabled. Topic znodes use thousands of partition numbers
+   * as field names, so the cache costs more than it saves.
    */
   static final JsonFactory FACTORY =
       JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();

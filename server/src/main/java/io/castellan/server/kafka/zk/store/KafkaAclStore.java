@@ -108,7 +108,7 @@ public final class KafkaAclStore {
     }
   }
 
-  /** Creates missing parent znodes, watches the notifications and loads all ACLs. */
+  /** Creates missing parent znodes, watches for ACL change notifications and loads all ACLs. */
   private void start() {
     znodes.createAll(ResourceAclZnode.parents(), () -> watch(0, this::loadAll));
   }
@@ -181,8 +181,8 @@ public final class KafkaAclStore {
       return;
     }
     loading = null;
-    // Deleting the last ACL leaves a change notification behind, so finding neither ACLs nor
-    // notifications means that ZooKeeper may have lost its data.
+    // If ACLs were cached but ZooKeeper now has neither ACLs nor change notifications, it may have
+    // lost its data. A deliberate deletion of all ACLs would have left a notification.
     if (loaded.isEmpty() && !acls.isEmpty() && lastSequences.isEmpty()) {
       log.error(
           "All ACLs are missing from ZooKeeper, which may have lost its data. The cached ACLs stay"
@@ -199,8 +199,8 @@ public final class KafkaAclStore {
   }
 
   /**
-   * Reloads everything after an unusable change notification, because any resource may have
-   * changed.
+   * Reloads all ACLs after a change notification could not be read or parsed, because it is then
+   * unknown which resource changed.
    */
   private void reload(String notification, Object reason) {
     log.warn(
@@ -215,10 +215,10 @@ public final class KafkaAclStore {
   }
 
   /**
-   * Publishes one new snapshot for all changes queued on the lane, because a copy per change is too
-   * slow with many ACLs.
+   * Schedules one rebuild of the ACL snapshot for all changes that are queued on the lane.
+   * Rebuilding it after every change would be too slow with many ACLs.
    *
-   * @param done runs once the snapshot is visible
+   * @param done runs once the new snapshot is visible
    */
   private void publish(Runnable done) {
     if (!publishScheduled) {
@@ -233,9 +233,9 @@ public final class KafkaAclStore {
   }
 
   /**
-   * Abandons a load whose listing failed. A partial result could leave the missing resources
-   * unprotected, so the previous ACLs stay in force, and a failed initial load fails startup. After
-   * a session expiry, the next session reloads.
+   * Abandons loading the ACLs after a getChildren request has failed, because a partial result
+   * could leave resources unprotected. The previous ACLs stay in force; if this is the initial
+   * load, startup fails. If the session has expired, the next session loads the ACLs again.
    */
   private void onListFailure(String path, KeeperError error) {
     loading = null;
@@ -301,8 +301,8 @@ public final class KafkaAclStore {
   }
 
   /**
-   * Updates the cached ACLs of one resource. If a full load is in progress and has already read
-   * that resource, its result is updated too.
+   * Updates the cached ACLs of one resource. If a full load is in progress, the update is also
+   * applied to that load's partial result, so that it is not lost when the load completes.
    */
   private void put(ResourcePattern pattern, Set<KafkaAclEntry> entries, Runnable done) {
     set(acls, pattern, entries);
@@ -401,8 +401,8 @@ public final class KafkaAclStore {
   /**
    * Reads, updates and conditionally writes a resource's ACLs, retrying on version conflicts.
    *
-   * @param attempted the entries of the previous write, which reported a conflict; that write may
-   *     have succeeded anyway, if its response was lost and its retry caused the conflict
+   * @param attempted the ACL entries of the previous attempt, which got a version conflict. They
+   *     may be stored anyway: a write that is resent after a lost response conflicts with itself.
    */
   private void updateOnLane(
       ResourcePattern pattern,

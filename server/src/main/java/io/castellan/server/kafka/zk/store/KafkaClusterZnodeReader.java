@@ -96,8 +96,8 @@ public final class KafkaClusterZnodeReader {
   /**
    * Reads topics with their partition states and watches their assignments.
    *
-   * @param visibleTopics the topics in this broker's image, whose states are prefetched while large
-   *     assignments are still being read and parsed
+   * @param visibleTopics the topics that this broker already knows; their partition states are
+   *     requested early, while large assignments are still being read and parsed
    */
   public void topics(
       Collection<String> names,
@@ -158,8 +158,8 @@ public final class KafkaClusterZnodeReader {
   }
 
   /**
-   * Reads newly created topics, skipping the state reads for those that have no partitions znode
-   * yet.
+   * Reads newly created topics. Partition states are read only for topics that already have a
+   * {@code partitions} znode.
    */
   public void newTopics(Collection<String> names, Consumer<List<TopicStateFromZk>> done) {
     Set<String> withPartitionsZnode = new HashSet<>();
@@ -271,7 +271,10 @@ public final class KafkaClusterZnodeReader {
         PartitionStateZnode.decode(topic, partition, node.data()), node.stat().version());
   }
 
-  /** Reads the configs of the named children of a parent, skipping unreadable ones. */
+  /**
+   * Reads the entity configs stored in the given children of a config znode, skipping unreadable
+   * ones.
+   */
   public void configs(
       String parent,
       Collection<String> names,
@@ -352,7 +355,8 @@ public final class KafkaClusterZnodeReader {
   }
 
   private void states(List<StateRead> reads, Runnable done) {
-    // Thousands of partitions share a few distinct states, so parse each only once.
+    // Thousands of partition state znodes have identical contents, so parse each distinct content
+    // only once.
     Map<String, PartitionStateZnode> parsedStates = new HashMap<>();
     Set<StateRead> expiredReads = new HashSet<>();
     znodes.readAll(

@@ -41,8 +41,9 @@ public final class RetryingZkClient {
   private static final int MULTI_READ_SIZE = 200;
 
   /**
-   * Limits concurrent multi-reads, because a session's responses are ordered and other requests
-   * would wait behind thousands of znodes.
+   * The maximum number of multi-reads in flight. ZooKeeper responds to a session's requests in
+   * order, so without a limit the broker's other requests would wait until thousands of znodes had
+   * been read.
    */
   private static final int MAX_MULTI_READS_IN_FLIGHT = 4;
 
@@ -61,7 +62,7 @@ public final class RetryingZkClient {
     this.aclPolicy = aclPolicy;
   }
 
-  /** Stops retrying. */
+  /** Stops retrying ZooKeeper operations after a connection loss. */
   public void close() {
     closed = true;
   }
@@ -156,9 +157,9 @@ public final class RetryingZkClient {
             }
             done.run();
           } else {
-            // Fall back to single reads, but disable multi-read permanently only on UNIMPLEMENTED.
-            // A ZooKeeper server before 3.6 closes the connection on a multi-read, which also fails
-            // the other requests in flight.
+            // The multi-read failed, so read these znodes one by one. Stop using multi-read only if
+            // the error is UNIMPLEMENTED: a ZooKeeper server before 3.6 then closes the connection
+            // on every attempt, which fails all other requests in flight.
             multiReadSupported &= results.error() != KeeperError.UNIMPLEMENTED;
             readIndividually(batch, pathOf, action, done);
           }

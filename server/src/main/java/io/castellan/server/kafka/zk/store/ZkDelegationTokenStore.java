@@ -79,7 +79,10 @@ public final class ZkDelegationTokenStore {
     }
   }
 
-  /** Creates missing parent znodes, watches the notifications and loads all tokens. */
+  /**
+   * Creates missing parent znodes, watches for token change notifications and loads all delegation
+   * tokens.
+   */
   private void start(Runnable done) {
     znodes.createAll(
         DelegationTokenZnode.parents(),
@@ -201,7 +204,10 @@ public final class ZkDelegationTokenStore {
     }
   }
 
-  /** Returns the sequence number of a notification, or -1 if its name has none. */
+  /**
+   * Returns the sequence number in the name of a token change notification znode, or -1 if the name
+   * has none.
+   */
   private static long sequence(String name) {
     try {
       return Long.parseLong(name.substring(name.lastIndexOf('_') + 1));

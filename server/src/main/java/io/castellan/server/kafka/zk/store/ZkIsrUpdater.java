@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 public final class ZkIsrUpdater implements IsrChangeSubmitter {
   private static final int TIMEOUT_MS = 10_000;
 
-  /** How long changes are batched before the controller is notified. */
+  /** How long ISR changes are batched before the controller is notified. */
   private static final int NOTIFICATION_DELAY_MS = 1000;
 
   private static final String NOTIFICATION_PREFIX =

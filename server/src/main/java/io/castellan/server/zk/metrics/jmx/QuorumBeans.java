@@ -39,7 +39,10 @@ final class QuorumBeans {
   /** A learner's connection to this leader. */
   record LearnerConnection(long connection, long serverId, String address) {}
 
-  /** The ensemble state that determines which MBeans exist. */
+  /**
+   * The server's mode, the ensemble's membership and the connected learners, which together
+   * determine which MBeans are registered.
+   */
   record EnsembleState(String mode, Membership membership, List<LearnerConnection> learners) {}
 
   QuorumBeans(

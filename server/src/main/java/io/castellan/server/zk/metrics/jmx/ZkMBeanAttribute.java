@@ -31,7 +31,10 @@ record ZkMBeanAttribute(
     return new ZkMBeanAttribute(name, String.class.getName(), description, true, value);
   }
 
-  /** Returns a copy of this attribute that is read on the JMX client's thread. */
+  /**
+   * Returns a copy of this attribute whose value is read directly on the JMX request's thread
+   * instead of on the ensemble lane.
+   */
   ZkMBeanAttribute offLane() {
     return new ZkMBeanAttribute(name, type, description, false, value);
   }

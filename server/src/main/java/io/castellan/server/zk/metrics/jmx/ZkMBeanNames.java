@@ -20,7 +20,7 @@ record ZkMBeanNames(List<String> path) {
   }
 
   /**
-   * Returns the names for an ensemble member.
+   * Returns the MBean name builder for an ensemble member.
    *
    * @param role the member's role, such as {@code leader}; a LOOKING member serves no clients and
    *     has no server MBean
@@ -30,7 +30,7 @@ record ZkMBeanNames(List<String> path) {
     return new ZkMBeanNames(List.of("ReplicatedServer_id" + id, "replica." + id, title));
   }
 
-  /** Returns the names for the quorum MBean that the given member registers. */
+  /** Returns the MBean name builder for the quorum MBean of the server with the given id. */
   static ZkMBeanNames quorum(long id) {
     return new ZkMBeanNames(List.of("ReplicatedServer_id" + id));
   }

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ZkMBeanRegistrar implements AutoCloseable {
   /**
-   * Interval between checks for the platform MBean server. It is shorter than the time that an
-   * attaching JMX client needs before its first query.
+   * The interval between checks whether the platform MBean server has been created. It is short
+   * enough that the MBeans are registered before a newly attached JMX client sends its first query.
    */
   private static final long POLL_INTERVAL_MS = 200;
 
@@ -64,7 +64,10 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
             : new QuorumBeans(context, peerConfig, peers, summary, laneReader);
   }
 
-  /** Starts polling for the platform MBean server. May be called from any thread. */
+  /**
+   * Starts checking periodically whether the platform MBean server has been created. May be called
+   * from any thread.
+   */
   public void start() {
     lane.execute(this::poll);
   }

@@ -51,7 +51,8 @@ class TransactionCoordinatorShardTest {
   }
 
   /**
-   * Sends InitProducerId as the handler does, retrying with a spare producer id if one is needed.
+   * Sends InitProducerId like the broker's request handler: if the coordinator needs a new producer
+   * id, allocates one and sends the request again.
    */
   private String init(long producerId, int epoch) {
     InitProducerIdParams request =
@@ -186,7 +187,7 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
-  void retriesDeferredRequestOnceTombstoneIsWritten() {
+  void initProducerIdForExpiringTransactionalIdWaitsUntilTombstoneIsWritten() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     nowMs += 60_000;
     CoordinatorEffects tombstoneWrite = new CoordinatorEffects();
@@ -300,7 +301,7 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
-  void unreadableRecordDoesNotDeleteTransaction() {
+  void replayingUnparsableLogRecordThrowsAndLeavesTransactionOngoing() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0));
     CoordinatorRecord known = Objects.requireNonNull(lastRecord);

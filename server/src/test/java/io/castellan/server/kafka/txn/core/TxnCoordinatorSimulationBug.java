@@ -7,10 +7,12 @@ package io.castellan.server.kafka.txn.core;
 enum TxnCoordinatorSimulationBug {
   /** No bug is injected. */
   NONE,
-  /** Responses and markers are sent before the coordinator's record is committed. */
+  /**
+   * Injected bug: responses and markers are sent before the coordinator's log record is committed.
+   */
   RESPOND_BEFORE_COMMIT,
-  /** Partitions accept markers from fenced coordinators. */
+  /** Injected bug: partitions accept markers from fenced coordinators. */
   IGNORE_COORDINATOR_EPOCH,
-  /** Only the last partition of a transaction is added at the coordinator. */
+  /** Injected bug: the coordinator adds only the last partition of a transaction. */
   ADD_ONLY_LAST_PARTITION
 }

@@ -46,7 +46,10 @@ final class TxnCoordinatorSimulator {
   private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
   private final List<TxnMarkers> markers = new ArrayList<>();
 
-  /** The ids for which the log has a record whose append was reported as failed. */
+  /**
+   * The transactional IDs that have a record in the log even though its append was reported as
+   * failed.
+   */
   private final Set<String> divergentIds = new HashSet<>();
 
   private final SimulatedOffsetCoordinator offsets = new SimulatedOffsetCoordinator();
@@ -64,7 +67,7 @@ final class TxnCoordinatorSimulator {
   /**
    * Creates a simulator.
    *
-   * @param ids the transactional ids, which start close to epoch exhaustion
+   * @param ids the transactional ids; each starts with a producer epoch close to the maximum
    */
   TxnCoordinatorSimulator(
       long seed, int partitionCount, List<String> ids, TxnCoordinatorSimulationBug injectedBug) {

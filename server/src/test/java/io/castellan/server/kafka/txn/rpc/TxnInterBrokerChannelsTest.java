@@ -72,11 +72,13 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void sendsOneMarkerPerProducerInEachRequestAndRetriesUnansweredMarkers() throws Exception {
+  void sendsAtMostOneMarkerPerProducerPerRequestAndReportsMissingResultsAsRetriable()
+      throws Exception {
     TxnMarkerChannel channel = new TxnMarkerChannel(client, loop);
     List<Future<TxnMarkerOutcome>> outcomes =
         List.of(send(channel, 7), send(channel, 3), send(channel, 7), send(channel, 5));
-    // The event loop may read a response before it runs queued tasks, so wait for all four sends.
+    // Wait until the event loop has queued all four markers. Otherwise it could read the first
+    // response earlier and batch the markers differently.
     loop.submit(() -> {}).sync();
     TxnMarkerOutcome written = TxnMarkerSender.outcomeOf(ErrorCode.NONE);
     try (Socket socket = accept()) {
@@ -109,7 +111,7 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void brokerWithoutAddPartitionsToTxnV4SkipsVerificationAndCannotAddPartitions() throws Exception {
+  void verificationIsSkippedAndAddFailsIfCoordinatorLacksAddPartitionsToTxnV4() throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> verification = submit(channel, false);
     try (Socket socket = accept()) {

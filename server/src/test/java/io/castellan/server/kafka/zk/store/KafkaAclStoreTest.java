@@ -33,7 +33,10 @@ class KafkaAclStoreTest extends BrokerMembershipTestBase {
   private static final KafkaAclEntry ENTRY =
       new KafkaAclEntry("User:eve", "*", KafkaAclOperation.READ, true);
 
-  /** Rebuilding the snapshot per resource would take minutes with tens of thousands of ACLs. */
+  /**
+   * With tens of thousands of ACLs, rebuilding the in-memory ACL snapshot after loading each
+   * resource would take minutes.
+   */
   @Test
   void initialLoadOfManyAclsRebuildsSnapshotOnlyOnce() throws Exception {
     put("/kafka-acl", null);
@@ -65,11 +68,11 @@ class KafkaAclStoreTest extends BrokerMembershipTestBase {
   }
 
   /**
-   * Models a write that was applied but retried after a lost response, so no ACL change
-   * notification has been created yet.
+   * Simulates an ACL write that succeeded but whose response was lost. The retry gets a version
+   * conflict, and the ACL change notification still has to be created.
    */
   @Test
-  void aclUpdateTakesEffectWhenVersionConflictFindsSameAclsAlreadyStored() throws Exception {
+  void aclUpdateSucceedsOnVersionConflictIfZnodeAlreadyHasTheNewAcls() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     broker.zkStores().aclStore().loadAndWatch().get(20, TimeUnit.SECONDS);
     CompletableFuture<ErrorCode> done = new CompletableFuture<>();

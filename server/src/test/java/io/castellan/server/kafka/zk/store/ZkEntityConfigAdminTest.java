@@ -27,7 +27,10 @@ class ZkEntityConfigAdminTest extends BrokerMembershipTestBase {
     assertEquals(Map.of("a", "1", "b", "1"), readConfig(broker, USER).config());
   }
 
-  /** Models a write that was applied but retried after a lost response. */
+  /**
+   * Simulates a config write that succeeded but whose response was lost, so that the retry gets a
+   * version conflict.
+   */
   @Test
   void versionConflictCountsAsSuccessIfZnodeAlreadyHasTheNewConfig() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
