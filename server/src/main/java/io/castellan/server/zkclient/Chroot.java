@@ -41,7 +41,10 @@ record Chroot(String prefix) {
     return prefixes;
   }
 
-  /** Converts a write to its wire form, with an absolute path. */
+  /**
+   * Converts one operation of a multi to its protocol record, and prefixes its path with the
+   * chroot.
+   */
   Multi.Part toMultiPart(ZkMultiOperation write) {
     String path = absolute(write.path());
     if (write instanceof ZkMultiOperation.CreateNode create) {

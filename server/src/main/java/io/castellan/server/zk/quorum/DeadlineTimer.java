@@ -5,9 +5,9 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * A timer for a deadline that may move with every message. It does not schedule a task per change,
- * which a flood of messages could exploit; an existing task re-checks the deadline when it fires.
- * Owned by its lane.
+ * A timer for a deadline that may change with every message. Scheduling a task for each change
+ * would let a flood of messages pile up tasks, so an already scheduled task re-checks the deadline
+ * when it fires. Owned by the lane that runs it.
  */
 final class DeadlineTimer {
   private final Lane lane;
@@ -29,7 +29,10 @@ final class DeadlineTimer {
     this.onDeadline = onDeadline;
   }
 
-  /** Schedules a task if the deadline has moved earlier than any scheduled one. */
+  /**
+   * Schedules a timer task for the current deadline, unless a task is already scheduled at or
+   * before that time.
+   */
   void reschedule() {
     long nextMs = deadlineMs.getAsLong();
     if (nextMs < Long.MAX_VALUE && timersMs.floor(nextMs) == null) {

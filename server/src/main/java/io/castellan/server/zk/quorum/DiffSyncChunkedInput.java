@@ -32,8 +32,9 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
   private static final int POLL_INTERVAL_MS = 5;
 
   /**
-   * The maximum number of polls. If the transactions are still not in the log by then, the disk is
-   * so slow that the learner is better served by a snapshot.
+   * The maximum number of times to poll the transaction log for transactions that have not been
+   * written yet. If they are still missing after that, the disk is so slow that a SNAP sync is
+   * better for the learner.
    */
   private static final int MAX_POLLS = 2000;
 
@@ -50,7 +51,7 @@ final class DiffSyncChunkedInput implements ChunkedInput<ByteBuf> {
   private boolean closed;
   private long sentBytes;
 
-  // Owned by the lane.
+  // Owned by the lane that reads the transaction log.
   private @Nullable TxnLogRangeIterator range;
   private int polls;
 

@@ -102,8 +102,9 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   }
 
   /**
-   * Returns whether a server was in the LOOKING state at or after {@code sinceMs}. A genuine voting
-   * member is always LOOKING before it connects to a leader.
+   * Returns whether a server was in the LOOKING state at or after {@code sinceMs}. A real voter is
+   * always LOOKING before it connects to a leader, which distinguishes it from a peer that only
+   * claims its server ID.
    */
   boolean wasLookingSince(long serverId, long sinceMs) {
     return election.wasLookingSince(serverId, sinceMs);

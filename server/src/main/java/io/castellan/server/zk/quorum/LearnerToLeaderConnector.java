@@ -50,7 +50,10 @@ final class LearnerToLeaderConnector {
       return new Attempt(generation, addresses, count + 1, deadlineMs, connected, failed);
     }
 
-    /** Returns whether this attempt starts a new pass over the addresses. */
+    /**
+     * Returns whether this connection attempt uses the first of the leader's addresses, and so
+     * starts a new round through all of them.
+     */
     boolean beginsRound() {
       return count % addresses.size() == 0;
     }

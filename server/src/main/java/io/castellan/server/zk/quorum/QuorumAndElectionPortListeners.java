@@ -28,7 +28,7 @@ final class QuorumAndElectionPortListeners {
   private final boolean onAllInterfaces;
   private @Nullable ServerLine latestServerLine;
 
-  /** Binds one listener to exactly the given addresses. */
+  /** A function that makes one port listen on the given addresses and on no others. */
   @FunctionalInterface
   private interface Binder {
     void listenAt(Set<InetSocketAddress> addresses) throws IOException;

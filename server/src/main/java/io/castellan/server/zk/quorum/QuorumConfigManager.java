@@ -136,7 +136,10 @@ final class QuorumConfigManager {
     return null;
   }
 
-  /** Logs a rejected config once, although notifications repeat it. */
+  /**
+   * Logs a warning about an invalid config in an election notification. Repeats of the same config
+   * are not logged.
+   */
   private void logRejected(String text, String reason) {
     if (!text.equals(lastRejectedText)) {
       lastRejectedText = text;

@@ -55,7 +55,7 @@ public final class QuorumPeerDiskStateManager {
   }
 
   /**
-   * Returns the error for data that belongs to another ensemble.
+   * Returns the error to report when this server's data directory belongs to another ensemble.
    *
    * @param epoch the leader's epoch
    */

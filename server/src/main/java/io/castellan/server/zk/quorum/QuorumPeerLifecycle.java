@@ -30,7 +30,10 @@ import org.slf4j.LoggerFactory;
 final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeerLifecycle.class);
 
-  /** The minimum time before read-only mode starts, by which most elections have finished. */
+  /**
+   * The minimum time that a server waits for an election to finish before it enters read-only mode.
+   * Most elections finish sooner.
+   */
   private static final int MIN_READ_ONLY_DELAY_MS = 2000;
 
   /**
@@ -233,10 +236,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   }
 
   /**
-   * Leaves a leader whose epoch is lower than this server's currentEpoch.
+   * Disconnects from a leader whose epoch is lower than this server's currentEpoch.
    *
-   * @throws StorageException once it is certain that the local data belongs to another ensemble,
-   *     because that data would win the next election
+   * @throws StorageException if this has happened for so long that the local data must belong to
+   *     another ensemble; the server must stop, or that data would win the next election
    */
   void leaveOnStaleLeaderEpoch(long epoch) {
     if (foreignEpochDetector.onStaleLeaderEpoch(nowMs())) {
@@ -293,7 +296,8 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     List<ZabAction> finalActions = role.onRoleEnded();
     pipeline.setRole(new ZabLookingRole());
     pipeline.execute(finalActions);
-    // Fsync the transaction log after any Zab actions that the previous role still has pending.
+    // Queue the fsync of the transaction log behind the previous role's pending actions, so that it
+    // covers their writes.
     pipeline.execute(List.of(new ZabAction.Fsync()));
     pipeline.afterPendingActions(
         () -> {

@@ -57,8 +57,8 @@ public final class RoleFactory {
   }
 
   /**
-   * Returns whether the session may be local to another server. A session ID starts with the ID of
-   * the server that created it.
+   * Returns whether the session could be a local session of another server. The top byte of a
+   * session ID is the ID of the server that created the session.
    */
   private boolean mayBeRemoteLocalSession(long sessionId) {
     return roleConfig.localSessions() != LocalSessions.OFF

@@ -45,7 +45,10 @@ final class ZabConnection extends ByteToMessageDecoder {
    */
   private static final int MAX_FIRST_PACKET_BYTES = 1024;
 
-  /** The packet size limit before UPTODATE, while the learner cannot forward client requests. */
+  /**
+   * The size limit for a learner's packets before UPTODATE. It is small, because the learner does
+   * not forward client requests until then.
+   */
   private static final int MAX_SYNCING_PACKET_BYTES = 64 * 1024;
 
   private static final int LEARNER_INFO_TIMEOUT_MS = 10_000;
@@ -108,7 +111,10 @@ final class ZabConnection extends ByteToMessageDecoder {
   /** Buffers and chunked inputs waiting for the next flush. Owned by the ensemble lane. */
   private List<Object> outgoing = new ArrayList<>();
 
-  /** The last outgoing buffer, while more small packets fit into it. */
+  /**
+   * The last buffer in the outgoing queue, to which small packets are appended; null if no buffer
+   * can take more.
+   */
   private @Nullable ByteBuf coalesceBuffer;
 
   /** This field and the following statistics are owned by the ensemble lane. */
@@ -123,11 +129,11 @@ final class ZabConnection extends ByteToMessageDecoder {
 
   /** The direction and port of a connection. */
   enum Kind {
-    /** Opened by this learner to its leader. */
+    /** A connection that this server, as a learner, opened to its leader. */
     TO_LEADER,
-    /** Accepted on the quorum port. */
+    /** A connection from a learner, accepted on the quorum port. */
     FROM_LEARNER,
-    /** Accepted on the observer master port. */
+    /** A connection from an observer, accepted on the observer master port. */
     FROM_OBSERVER
   }
 
@@ -418,9 +424,9 @@ final class ZabConnection extends ByteToMessageDecoder {
   }
 
   /**
-   * Writes packets that follow NEWLEADER, and limits the proposals that pile up during a long sync.
-   * These writes do not count as progress, because pings fit into the socket buffers long after a
-   * learner has hung.
+   * Writes packets that follow NEWLEADER, and closes the connection if too many bytes queue up
+   * during a long sync. These writes do not count as sync progress, because writing a small ping
+   * still succeeds long after the learner has hung.
    */
   private void writeAfterNewLeader(ByteBuf packets) {
     int bytes = packets.readableBytes();

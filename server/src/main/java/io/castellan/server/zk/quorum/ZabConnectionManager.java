@@ -55,9 +55,9 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
 
   /** How incoming learner connections are treated. */
   enum AcceptMode {
-    /** Learners wait until the election finishes. */
+    /** Learner connections are kept waiting until this server's election finishes. */
     HOLDING,
-    /** Learners are passed to the leader role. */
+    /** This server is the leader and accepts learner connections. */
     ACCEPTING,
     /** Learners are disconnected because another server is the leader. */
     REFUSING
@@ -171,9 +171,10 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   /**
-   * Queues a message.
+   * Queues a message for the given connections.
    *
-   * @param holdForBatching whether to hold it until a full {@link #flush}
+   * @param holdForBatching whether to hold the message until {@link #flush} is called with {@code
+   *     all} set to true
    * @return the packet size, or 0 if no recipient is connected
    */
   int send(List<Long> to, ZabMessage message, boolean holdForBatching) {

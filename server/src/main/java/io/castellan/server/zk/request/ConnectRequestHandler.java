@@ -105,7 +105,8 @@ final class ConnectRequestHandler {
       return;
     }
     if (ensemble.isReadOnly()) {
-      // The session may still be alive in the quorum, so let the client try another server.
+      // Close the connection without reporting an expired session. The session may still be alive
+      // on the servers that have a quorum, and the client will try another server.
       log.info(
           "Refusing to resume a global session because this server is in read-only mode client={}",
           client.remoteAddress());
@@ -123,7 +124,8 @@ final class ConnectRequestHandler {
           }
           if (!client.isDisconnected()) {
             disconnectPreviousOwner(id);
-            // A server that lags behind the leader may not have applied the createSession yet.
+            // Start tracking the session here, because this server may lag behind the leader and
+            // not have applied the createSession yet.
             ensemble.sessions().add(id, timeoutMs, clients.nowMs());
           }
           client.onSessionReady(() -> attach(id, timeoutMs, request.readOnly(), reply));

@@ -19,15 +19,16 @@ public final class IdleConnectionReaper {
   private static final Logger log = LoggerFactory.getLogger(IdleConnectionReaper.class);
 
   /**
-   * Extra ticks to wait after the session timeout. By then a session that is idle on every server
-   * has expired, which closes its connection.
+   * The number of ticks beyond the session timeout to wait before closing an idle connection. If
+   * the client is not active on another server, its session expires within this time, and the
+   * expiry closes the connection instead.
    */
   private static final int GRACE_TICKS = 2;
 
   private final ZkServerConnectionRegistry clients;
   private final int tickMs;
 
-  /** Creates the reaper, which does nothing until {@link #start} is called. */
+  /** Creates the idle connection reaper, which does nothing until {@link #start} is called. */
   public IdleConnectionReaper(ZkServerConnectionRegistry clients, int tickMs) {
     this.clients = clients;
     this.tickMs = tickMs;

@@ -107,8 +107,8 @@ final class RequestThrottler {
             && queued.waitedMs(nowNanos) > config.maxWaitMs()
             && request.op() != OpCode.PING
             && request.op() != OpCode.CLOSE_SESSION
-            // A request that was already rejected, such as an unknown opcode, keeps that error
-            // instead of THROTTLEDOP, because that error may have to close the connection.
+            // Do not replace the error of an already rejected request, such as one with an unknown
+            // opcode, with THROTTLEDOP. The original error may require closing the connection.
             && !(request.handler() instanceof ZkRejectedRequestHandler);
     if (overdue) {
       metrics.onThrottledOp();

@@ -21,7 +21,7 @@ public final class ZkRequestLatencyStats {
     maxMs = 0;
   }
 
-  /** Resets the maximum latency to the minimum. */
+  /** Resets the maximum latency by setting it to the current minimum latency. */
   public void resetMax() {
     maxMs = count == 0 ? 0 : minMs;
   }

@@ -92,8 +92,8 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionsView
   }
 
   /**
-   * Audits a closed session and closes its connection, unless it is already closing after a final
-   * response.
+   * Writes the session's close to the audit log. Also closes the session's connection, unless that
+   * connection is about to close after sending its final response.
    */
   @Override
   public void onSessionClosed(long sessionId, List<ZnodeChange> changes) {

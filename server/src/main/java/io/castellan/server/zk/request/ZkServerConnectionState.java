@@ -253,8 +253,9 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   void dispatch(ZkClientRequest request) {
     TrackedZkSession currentSession = session;
     if (request.op() == OpCode.AUTH) {
-      // Authenticate immediately, although the response is sent in order. Later writes are prepared
-      // without waiting for earlier ones to be applied, and they need the new ids.
+      // Process the auth request immediately, although its response waits for those of earlier
+      // requests. Later writes on this connection are prepared without waiting, and their ACL
+      // checks need the new auth ids.
       ZkResponseBody result = invokeHandler(request);
       if (aborted) {
         request.reply().skip();
@@ -327,7 +328,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     if (currentSession.isLocal() && ZkWriteForwardingPolicy.createsEphemeral(request)) {
       ensemble.upgradeSession(currentSession);
     }
-    // Capture the ids now, because the client may authenticate more ids before the write is
+    // Capture the client's auth ids now, because the client may add more before the write is
     // committed.
     List<Id> authIds = identities.all();
     ZkWriteRequest write =
@@ -428,9 +429,9 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   }
 
   /**
-   * Closes the connection without a response, as Apache ZooKeeper does (ZOOKEEPER-710). If the
-   * client is in fact still connected here, it reconnects and moves the session back. That happens
-   * when a hung server that the client had given up on later processes its old connect request.
+   * Handles SESSION_MOVED by closing the connection without a response, as Apache ZooKeeper does
+   * (ZOOKEEPER-710). The client may still be using this connection, if a hung server processed an
+   * old connect request from it late. The client then reconnects, which moves the session back.
    */
   private void onSessionMoved(ZkClientRequest request) {
     log.info(

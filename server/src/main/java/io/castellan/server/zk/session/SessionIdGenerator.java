@@ -24,7 +24,10 @@ public final class SessionIdGenerator {
     return id;
   }
 
-  /** Skips {@code Long.MIN_VALUE}, the ephemeralOwner value that marks a container znode. */
+  /**
+   * Skips the session id {@code Long.MIN_VALUE}, because as an ephemeralOwner that value marks a
+   * container znode.
+   */
   private void skipReserved() {
     if (next == Long.MIN_VALUE) {
       next++;

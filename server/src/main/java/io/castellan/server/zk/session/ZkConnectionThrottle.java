@@ -92,7 +92,7 @@ public final class ZkConnectionThrottle {
     return random.getAsDouble() < dropProbability;
   }
 
-  /** Returns the number of tokens missing from the bucket. */
+  /** Returns the token bucket's capacity minus the number of tokens that it currently holds. */
   public int tokenDeficit() {
     return config.tokens() - tokens;
   }

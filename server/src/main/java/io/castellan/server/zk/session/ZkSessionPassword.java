@@ -8,7 +8,7 @@ import java.security.MessageDigest;
  * compute it.
  */
 public final class ZkSessionPassword {
-  /** The length of a password. */
+  /** The length of a session password in bytes. */
   public static final int BYTES = 16;
 
   private static final long SECRET = 0xB3415C00L;

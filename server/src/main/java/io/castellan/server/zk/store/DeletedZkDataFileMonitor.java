@@ -8,9 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that a file which a restart would need was deleted under the running server, and has the
- * in-memory tree written as a snapshot in its place. Writes to a deleted log succeed, so nothing
- * else would notice before the next start. Owned by the txnlog lane.
+ * Detects when a snapshot or transaction log that is needed for a restart is deleted while the
+ * server runs, and requests a new snapshot of the in-memory tree to replace it. Writes to a deleted
+ * log still succeed, so the loss would otherwise go unnoticed until the next start. Owned by the
+ * txnlog lane.
  */
 public final class DeletedZkDataFileMonitor {
   private static final Logger log = LoggerFactory.getLogger(DeletedZkDataFileMonitor.class);
@@ -74,8 +75,9 @@ public final class DeletedZkDataFileMonitor {
       checksSinceLoss = 0;
       return;
     }
-    // Request a snapshot to replace the deleted files, and repeat with backoff, because a snapshot
-    // can fail or miss transactions that are not committed yet.
+    // Request a snapshot to replace the deleted files. Keep requesting one with backoff while files
+    // are missing, because a snapshot can fail, or can lack transactions that were not yet
+    // committed.
     checksSinceLoss++;
     if (Long.bitCount(checksSinceLoss) == 1
         || checksSinceLoss % MAX_CHECKS_BETWEEN_SNAPSHOTS == 0) {

@@ -102,8 +102,9 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
   }
 
   /**
-   * Checks the snapshot's digest once replay reaches its zxid. A fuzzy snapshot from Apache
-   * ZooKeeper includes later transactions, so its digest refers to a later zxid than its name.
+   * Verifies the digest stored in the snapshot once log replay reaches the zxid at which that
+   * digest was taken. In a fuzzy snapshot from Apache ZooKeeper, that zxid can be later than the
+   * one in the file name.
    */
   private void compareWithSnapshot() {
     TxnDigest expected = snapshotDigest;

@@ -43,7 +43,7 @@ final class PreallocatedTxnLog {
   private boolean requested;
 
   /**
-   * Deletes any leftover file.
+   * Creates an instance, and deletes any preallocated file that an earlier process left behind.
    *
    * @param executor runs one task at a time, on a thread that may block on the disk
    */
@@ -67,14 +67,17 @@ final class PreallocatedTxnLog {
     }
   }
 
-  /** Returns the number of fsynced zero bytes, or 0 if the file is not ready. */
+  /**
+   * Returns how many bytes of the preallocated file have been zero-filled and fsynced, or 0 if the
+   * file is not ready.
+   */
   long zeroedBytes() {
     return zeroedBytes;
   }
 
   /**
-   * Renames the file to a log name and opens it, or returns null if it was deleted. Called on the
-   * txnlog lane.
+   * Renames the preallocated file to the given transaction log path and opens it. Returns null if
+   * the preallocated file was deleted. Called on the txnlog lane.
    */
   @Nullable AppendOnlyFile take(Path target) {
     zeroedBytes = 0;

@@ -58,8 +58,9 @@ public final class QuorumEpochAndSyncStorage {
   }
 
   /**
-   * Returns the lowest zxid that {@link #truncate} accepts: that of the oldest snapshot after which
-   * no log was deleted, or {@link Long#MAX_VALUE} if there is none.
+   * Returns the lowest zxid that {@link #truncate} accepts. This is the zxid of the oldest snapshot
+   * whose later transaction logs are all still on disk, or {@link Long#MAX_VALUE} if there is no
+   * such snapshot.
    */
   public long oldestZxid() {
     volumes.ensureDirectories();
@@ -94,10 +95,10 @@ public final class QuorumEpochAndSyncStorage {
   }
 
   /**
-   * Replaces all data with a snapshot, such that a crash leaves either an earlier state of this
-   * server or the new one. It first truncates later transactions, so that they are never replayed
-   * onto the new snapshot. It then writes the snapshot, and finally deletes the old logs and
-   * snapshots.
+   * Replaces all data on disk with the given snapshot. A crash at any point leaves either an
+   * earlier state of this server or the new state. The logged transactions after the snapshot's
+   * zxid are truncated first, so that they are never replayed on top of the snapshot. Then the
+   * snapshot is written, and finally the old logs and snapshots are deleted.
    */
   public void install(ZkSnapshotState image) {
     volumes.ensureDirectories();

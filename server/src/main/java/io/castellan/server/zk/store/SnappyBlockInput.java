@@ -19,7 +19,10 @@ final class SnappyBlockInput extends InputStream {
    */
   private static final int HEADER_BYTES = 16;
 
-  /** The largest accepted block. Apache ZooKeeper and Castellan write blocks of 32 KiB. */
+  /**
+   * The size of the largest Snappy block that is accepted. Apache ZooKeeper and Castellan write
+   * blocks of 32 KiB.
+   */
   private static final int MAX_BLOCK_BYTES = 1 << 20;
 
   private final DataInputStream in;

@@ -57,8 +57,8 @@ public final class SnapshotAndLogPurger {
     List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     int firstNeeded = 0;
     for (int i = 0; i < logs.size() && logs.get(i).zxid() <= oldestKept; i++) {
-      // The last log that starts at or before the snapshot may contain later transactions
-      // (ZOOKEEPER-1797).
+      // Keep the last log that starts at or before the oldest retained snapshot, because it may
+      // contain transactions that are newer than that snapshot (ZOOKEEPER-1797).
       firstNeeded = i;
     }
     List<ZkDataDirLayout.ZxidFile> obsolete = new ArrayList<>(snapshots.subList(0, firstKeptIndex));
@@ -68,8 +68,8 @@ public final class SnapshotAndLogPurger {
 
   /**
    * Returns the index of the oldest snapshot to keep, or 0 to keep all. As in Apache ZooKeeper,
-   * partial snapshots left by a crash are not counted; otherwise three of them would displace the
-   * last valid ones.
+   * partial snapshots left by a crash do not count toward the number to retain. Otherwise a few
+   * crashes could cause every valid snapshot to be purged.
    */
   private static int firstToKeep(List<ZkDataDirLayout.ZxidFile> snapshots, int keepCount) {
     int validCount = 0;

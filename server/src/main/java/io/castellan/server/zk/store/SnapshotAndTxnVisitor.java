@@ -43,8 +43,8 @@ public interface SnapshotAndTxnVisitor {
   void loadDigest(long zxid, TxnDigest digest);
 
   /**
-   * Receives the last processed zxid from the snapshot's trailer, which releases before 3.9 do not
-   * write. It covers the transactions that started before the snapshot was complete.
+   * Receives the last processed zxid, which ZooKeeper 3.9 and later write at the end of a snapshot.
+   * It includes the transactions that started while the snapshot was being written.
    */
   default void loadLastZxid(long zxid) {}
 

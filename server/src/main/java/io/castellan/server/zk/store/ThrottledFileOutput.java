@@ -40,7 +40,7 @@ final class ThrottledFileOutput extends OutputStream {
   private long stepStartNanos = System.nanoTime();
 
   /**
-   * Writes to a file that the caller closes.
+   * Creates a throttled output for a file. The caller must close the file.
    *
    * @param urgent whether a caller is currently waiting for the file
    */

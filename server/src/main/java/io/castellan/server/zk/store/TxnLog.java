@@ -33,15 +33,20 @@ import org.slf4j.LoggerFactory;
 public final class TxnLog implements ZkTxnLogWriter {
   private static final Logger log = LoggerFactory.getLogger(TxnLog.class);
 
-  /** The buffered size at which data is written, without an fsync. */
+  /**
+   * The number of buffered bytes at which the buffer is written to the log file, without an fsync.
+   */
   private static final int WRITE_BUFFER_BYTES = 1 << 18;
 
-  /** The distance from the end of the file at which it is extended, as in Apache ZooKeeper. */
+  /**
+   * The log file is extended when fewer than this many preallocated bytes remain, as in Apache
+   * ZooKeeper.
+   */
   private static final int PREALLOC_MARGIN_BYTES = 4096;
 
   /**
-   * How far ahead of the write position real zeros are written when the file was not zero-filled in
-   * advance.
+   * The number of zero bytes written ahead of the append position, if the log file was not already
+   * zero-filled in the background.
    */
   private static final int ZEROED_BYTES = 1 << 18;
 
@@ -64,8 +69,9 @@ public final class TxnLog implements ZkTxnLogWriter {
   private long zeroedUntil;
 
   /**
-   * The end position of the entries in the open log file when it was last checked for truncation by
-   * another process, or after its first write.
+   * The position at which the last entry ended when the open log file was last checked for
+   * truncation by another process. Before the first check, it is the position after the file's
+   * first write.
    */
   private long checkedPosition;
 
@@ -120,7 +126,8 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Preallocates every file after the first. Must be called before the txnlog lane starts.
+   * Enables background preallocation of each log file except the first. Must be called before the
+   * txnlog lane starts.
    *
    * @param executor runs one task at a time, on a thread that may block on the disk
    */
@@ -181,7 +188,10 @@ public final class TxnLog implements ZkTxnLogWriter {
     requestNextFile(current.position());
   }
 
-  /** Fsyncs pending appends, unless the log has failed, and closes it. */
+  /**
+   * Closes the transaction log. Pending appends are fsynced first, unless an earlier I/O error has
+   * made the log unusable.
+   */
   @Override
   public void close() {
     try {
@@ -216,11 +226,12 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Adds the batch marker to an entry that extends beyond the first page of its fsync batch,
-   * because pages can reach the disk in any order. See {@link TxnLogTornWriteDetector}.
+   * Appends the torn-write marker to a log entry that extends beyond the first disk page of its
+   * fsync batch. Pages can reach the disk in any order, and {@link TxnLogTornWriteDetector} needs
+   * the marker to recognize a partly written batch.
    *
    * @param startPosition the entry's start position in the file
-   * @param endPosition the position of its end byte without the marker
+   * @param endPosition the position of the entry's end byte without the marker
    */
   private void markIfOnLaterPage(long startPosition, long endPosition) {
     if (batchPage < 0) {
@@ -254,10 +265,10 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Returns whether another process has truncated the open file. The size does not show this,
-   * because the next write extends the file again and leaves zeros before it. The method therefore
-   * reads the end byte of the last entry, both at the previous check's position and at the current
-   * one.
+   * Returns whether another process has truncated the open file. The file size cannot reveal this,
+   * because the next write extends the file again and leaves a hole of zeros. Instead, the method
+   * verifies that two entries still have their end byte: the newest entry, and the one that was
+   * newest at the previous check.
    */
   private boolean wasTruncated(AppendOnlyFile current) {
     truncated |=
@@ -280,7 +291,8 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Renames a truncated log so that it counts as deleted. Recovery would refuse a log with a hole.
+   * Renames a log file that another process truncated, so that the server treats it as deleted. The
+   * file now contains a hole of zeros, which would make recovery fail.
    */
   private static void quarantine(Path path) {
     if (Files.exists(path)) {
@@ -342,8 +354,8 @@ public final class TxnLog implements ZkTxnLogWriter {
     long end = current.position() + bytes;
     if (end > zeroedUntil) {
       if (zeroedUntil > 0) {
-        // The log has outgrown its first zero-filled region, so the write rate is high enough to
-        // justify preallocating the next log file.
+        // The writes have used up the first zero-filled region of this log file. The server is
+        // therefore busy enough that preallocating the next log file is worthwhile.
         requestNextFile(TYPICAL_FILE_BYTES);
       }
       zeroedUntil = Math.min(end + ZEROED_BYTES, fileSize);

@@ -48,8 +48,9 @@ public final class TxnLogDiffSyncSource {
   }
 
   /**
-   * Returns whether a learner at {@code zxid} can be synced from the logs: they contain that zxid
-   * and are within the size limit. For the first zxid of an epoch, they must contain transactions
+   * Returns whether a learner whose last zxid is {@code zxid} can be synced from the transaction
+   * logs. The logs must contain that zxid, and the part to send must be within the size limit for a
+   * DIFF sync. A zxid with counter 0 is never logged, so it qualifies if the logs have transactions
    * both before and after it.
    */
   public boolean canSyncFrom(long zxid) {
@@ -145,7 +146,10 @@ public final class TxnLogDiffSyncSource {
         untilZxid);
   }
 
-  /** Stops syncing learners from any zxid below {@code untilZxid}, after a failed read. */
+  /**
+   * Records that reading the transaction logs failed. Learners whose last zxid is below {@code
+   * untilZxid} are no longer synced from the logs.
+   */
   public void markUnreadableBefore(long untilZxid) {
     unreadableBeforeZxid = Math.max(unreadableBeforeZxid, untilZxid);
   }

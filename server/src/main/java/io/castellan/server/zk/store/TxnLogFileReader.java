@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TxnLogFileReader implements AutoCloseable {
   /**
-   * The number of zeros to check before assuming that the rest is preallocated space. Scanning all
-   * of it would slow every startup.
+   * The number of consecutive zero bytes after the last entry that are checked before the rest of
+   * the log file is assumed to be preallocated space. Scanning to the end of the file would slow
+   * every startup.
    */
   private static final int MAX_ZERO_SCAN_BYTES = TxnLogFormat.MAX_FSYNC_BYTES;
 
@@ -137,8 +138,8 @@ public final class TxnLogFileReader implements AutoCloseable {
     try {
       return LoggedTxn.read(new JuteReader(entry.txnBytes(), maxLengthBytes));
     } catch (JuteException e) {
-      // The checksum matches, so the entry is intact and perhaps from a newer release. It must not
-      // be skipped.
+      // The entry cannot be decoded although its checksum matches, perhaps because a newer release
+      // wrote it. Fail instead of skipping an intact transaction.
       throw corrupt(entry.position(), "cannot decode the transaction: " + e.getMessage());
     }
   }
@@ -162,8 +163,8 @@ public final class TxnLogFileReader implements AutoCloseable {
   }
 
   /**
-   * Describes the problem after the last valid entry, or returns null if only zeros follow. Valid
-   * once the end is reached.
+   * Returns a description of the invalid data after the last valid log entry, or null if only zeros
+   * follow that entry. Call this only after the last entry has been read.
    */
   public @Nullable String tailProblem() {
     return tailProblem;
@@ -221,8 +222,9 @@ public final class TxnLogFileReader implements AutoCloseable {
   }
 
   /**
-   * Fails if a valid entry follows the damage, which shows that it is not a torn tail. The
-   * exception is a hole in a batch that was never fsynced.
+   * Throws if a valid log entry follows the damaged one, because the log is then corrupt rather
+   * than cut short by a crash. Does not throw if the damage is a hole in a final batch that was
+   * never fsynced.
    */
   private void failIfValidEntryFollows(long from) {
     long at = scanner.find(from, lastZxid);

@@ -18,16 +18,21 @@ public final class TxnLogFormat {
   /** The size of the file header: magic, version and database ID. */
   public static final int HEADER_BYTES = 16;
 
-  /** The size of an entry's checksum and length. */
+  /** The size in bytes of the checksum and length fields that start a transaction log entry. */
   public static final int PREFIX_BYTES = 12;
 
   /** The last byte of every entry. */
   public static final byte END_BYTE = 0x42;
 
-  /** The size of an entry without its transaction. */
+  /**
+   * The number of bytes that a log entry adds to its serialized transaction: checksum, length and
+   * end byte.
+   */
   public static final int OVERHEAD_BYTES = PREFIX_BYTES + 1;
 
-  /** The unit that the page cache writes and that a power loss can drop. */
+  /**
+   * The size of a page in the page cache. A power loss can drop any page that has not been fsynced.
+   */
   static final int PAGE_BYTES = 4096;
 
   /** An upper bound on the size of any entry or fsync batch. */
@@ -37,16 +42,17 @@ public final class TxnLogFormat {
   static final int SECTOR_BYTES = 512;
 
   /**
-   * Starts the marker on an entry that extends beyond the first page of its fsync batch. The marker
-   * follows the entry's last field: this byte, then the entry's two-byte index in the batch. Every
-   * release ignores it, because it is too short to be read as a field.
+   * The first byte of the three-byte marker that helps recovery detect a torn write. A log entry
+   * gets the marker if it extends beyond the first disk page of its fsync batch. The marker follows
+   * the entry's last field, and its other two bytes are the entry's index in the batch. Every
+   * Apache ZooKeeper release ignores the marker, because it is too short to be read as a field.
    */
   static final byte LATER_PAGE_MARKER = (byte) 0xf0;
 
-  /** The size of the batch marker. */
+  /** The size of the torn-write marker that starts with {@link #LATER_PAGE_MARKER}. */
   static final int MARKER_BYTES = 3;
 
-  /** The highest batch index that the marker can hold. */
+  /** The highest index within an fsync batch that a log entry's torn-write marker can hold. */
   static final int MAX_BATCH_INDEX = 0xffff;
 
   /** The position of the zxid within a serialized transaction. */

@@ -98,13 +98,13 @@ final class TxnLogReplayer {
   }
 
   /**
-   * Makes a replayed log durable. The previous process may have been killed before its last fsync,
-   * and new transactions would be useless if a power loss then dropped older ones. A torn tail is
-   * truncated so that older Apache ZooKeeper releases can read the file.
+   * Fsyncs a transaction log file after it was replayed. The previous process may have been killed
+   * before its last fsync, and a power loss must not drop old transactions on which new ones
+   * depend. A torn tail is truncated so that older Apache ZooKeeper releases can read the file.
    *
-   * <p>The previous process may also have stopped because its last fsync failed. Linux then marks
-   * the pages clean and serves them from the page cache without ever writing them, so the range
-   * that this fsync could have covered is rewritten.
+   * <p>The end of the newest file is also rewritten, in case the previous process stopped because
+   * its last fsync failed. After such a failure, Linux marks the pages clean and serves them from
+   * the page cache without ever writing them to disk.
    */
   private static void finalizeFile(Path file, TxnLogFileReader reader, boolean newest) {
     if (reader.entryCount() == 0 && newest) {

@@ -77,13 +77,13 @@ final class TxnLogTornWriteDetector {
   }
 
   /**
-   * Returns whether the range contains a zeroed sector, or starts in a sector whose remainder is
-   * zeroed.
+   * Returns whether the byte range contains a whole disk sector of zeros, or has only zeros from
+   * its start to the next sector boundary.
    */
   private boolean hasZeroedSector(long from, long until) {
     long end = from - from % TxnLogFormat.SECTOR_BYTES + TxnLogFormat.SECTOR_BYTES;
-    // If the entry starts with eight zero bytes, it was zeroed: a valid entry starts with an 8-byte
-    // checksum field whose lower half is never 0.
+    // Require at least eight zero bytes. They prove that the entry was zeroed, because a valid
+    // entry starts with an 8-byte checksum field that is never 0.
     if (end - from >= Long.BYTES && end <= until && scanner.firstNonZero(from, end) < 0) {
       return true;
     }
@@ -100,7 +100,10 @@ final class TxnLogTornWriteDetector {
     return prefix == null ? 0 : prefix.getInt(Long.BYTES);
   }
 
-  /** Returns whether the entry has the marker and its batch started at or before {@code zxid}. */
+  /**
+   * Returns whether the log entry has a torn-write marker, and that marker shows that the entry's
+   * fsync batch started at or before {@code zxid}.
+   */
   private boolean isInBatchOf(long zxid, long entryPosition, int length) {
     ByteBuf txnBytes = file.slice(entryPosition + TxnLogFormat.PREFIX_BYTES, length);
     if (txnBytes == null) {
@@ -110,8 +113,8 @@ final class TxnLogTornWriteDetector {
     try {
       LoggedTxn.read(reader);
     } catch (JuteException e) {
-      // The entry cannot be decoded, perhaps because a newer release wrote it, so the batch marker
-      // after its last field cannot be located.
+      // The entry cannot be decoded, perhaps because a newer release wrote it, so the torn-write
+      // marker after its last field cannot be located.
       return false;
     }
     int mark = length - TxnLogFormat.MARKER_BYTES;

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Distinguishes a deleted data directory, which is created again, from an unmounted one. Files
- * written below the bare mount point would be hidden by the next mount, and with them acknowledged
- * transactions and epochs. Thread-safe.
+ * Distinguishes a deleted data directory from one whose volume was unmounted. A deleted directory
+ * is created again, but an unmounted one must not be: the next mount would hide any files written
+ * there, including acknowledged transactions and epochs. Thread-safe.
  */
 final class UnmountedDataDirDetector {
   private static final Logger log = LoggerFactory.getLogger(UnmountedDataDirDetector.class);

@@ -32,11 +32,11 @@ public final class ZabEpochFiles {
   private final CheckpointFile current;
   private final Runnable ensureDirectory;
 
-  /** The epoch that each file is known to hold. */
+  /** The last known values of the acceptedEpoch and currentEpoch files. */
   private final Map<CheckpointFile, Long> stored = new LinkedHashMap<>();
 
   /**
-   * Uses the epoch files in a directory, whether or not they exist yet.
+   * Creates an accessor for the acceptedEpoch and currentEpoch files, which need not exist yet.
    *
    * @param snapshotDirectory the snapshot directory of the {@link ZkDataDirLayout}
    */
@@ -45,7 +45,7 @@ public final class ZabEpochFiles {
   }
 
   /**
-   * Creates the accessor.
+   * Creates an accessor for the acceptedEpoch and currentEpoch files.
    *
    * @param ensureDirectory runs before each write, to recreate the directory if it was deleted
    */
@@ -128,9 +128,9 @@ public final class ZabEpochFiles {
       return logEpoch;
     }
     if (acceptedEpoch >= logEpoch) {
-      // The server crashed while syncing: a learner logs the leader's transactions before it writes
-      // currentEpoch. The log is written in order, so it holds the complete history before the
-      // epoch of its last transaction, and that epoch can be adopted.
+      // The server crashed during a sync, after logging the leader's transactions but before
+      // writing currentEpoch. It is safe to adopt the epoch of the last logged transaction: the log
+      // is written in order, so it holds the complete history of all earlier epochs.
       return logEpoch;
     }
     long interrupted = interruptedCurrentEpoch().orElse(-1);
@@ -169,10 +169,10 @@ public final class ZabEpochFiles {
   }
 
   /**
-   * Returns the error for data that belongs to another ensemble, because this ensemble never
-   * reached its currentEpoch.
+   * Returns the error to report when the currentEpoch on disk is higher than any epoch that the
+   * ensemble has reached. The data directory then probably belongs to another ensemble.
    *
-   * @param epoch this ensemble's latest epoch
+   * @param epoch the ensemble's latest epoch
    */
   public StorageException foreignDataError(long epoch) {
     return StorageException.corrupt(

@@ -113,16 +113,17 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
   }
 
   /**
-   * Returns the temporary path of a snapshot being written. No release treats this name as a
-   * snapshot.
+   * Returns the temporary path of a snapshot being written. No ZooKeeper release mistakes a file
+   * with this name for a snapshot.
    */
   static Path unfinished(Path snapshot) {
     return snapshot.resolveSibling(UNFINISHED_PREFIX + snapshot.getFileName());
   }
 
   /**
-   * Deletes the unfinished snapshots left by a crash. It keeps the {@link PreallocatedTxnLog},
-   * which a running server uses right after a TRUNC.
+   * Deletes the unfinished snapshots left by a crash. The {@link PreallocatedTxnLog} file has the
+   * same name prefix but is kept, because this cleanup also runs after a TRUNC, when the running
+   * server is about to use that file.
    */
   void deleteUnfinished() {
     try (DirectoryStream<Path> files =

@@ -36,10 +36,10 @@ public final class ZkDataDirectories implements AutoCloseable {
   private static final int KIB = 1024;
 
   /**
-   * The largest transaction that recovery accepts. It is not the request size limit, which may have
-   * been lowered since and which a transaction can exceed: a closeSession lists all of the
-   * session's ephemeral nodes. Acknowledged data must stay readable, and the file size bounds the
-   * allocation.
+   * The size of the largest transaction that recovery accepts. It is independent of the request
+   * size limit, so that acknowledged data always stays readable. That limit may have been lowered
+   * after the transaction was written, and a closeSession that lists many ephemeral znodes can
+   * exceed it. Allocations are still bounded by the file size.
    */
   private static final int MAX_RECORD_BYTES = 1 << 30;
 
@@ -74,10 +74,10 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /**
-   * Opens and locks the directories.
+   * Opens and locks dataDir and dataLogDir.
    *
-   * @throws StorageException if they are missing and may not be created, are in use, or contain
-   *     each other's files
+   * @throws StorageException if a directory is missing and may not be created, is in use, or
+   *     contains files that belong in the other one
    */
   public static ZkDataDirectories open(ZooDisk disk, Clock clock, ZooKeeperMetrics metrics) {
     Path dataDir = disk.dataDir().toAbsolutePath().normalize();
@@ -175,7 +175,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     }
   }
 
-  /** Returns the additional storage operations of a quorum peer. */
+  /** Returns the storage operations that only a quorum peer needs: epoch files, TRUNC and SNAP. */
   public QuorumEpochAndSyncStorage quorumPeerStore() {
     QuorumEpochAndSyncStorage store =
         new QuorumEpochAndSyncStorage(
@@ -233,8 +233,8 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /**
-   * Returns the temporary file for a snapshot uploaded for a restore. No release treats its name as
-   * a snapshot.
+   * Returns the temporary file for a snapshot uploaded for a restore. No ZooKeeper release mistakes
+   * a file with this name for a snapshot.
    */
   public Path restoreFile() {
     return ZkDataDirLayout.unfinished(layout.snapshotDirectory().resolve("restore"));
@@ -282,8 +282,8 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /**
-   * Writes a snapshot for a restore on another server. It ends with the last zxid even without a
-   * digest, as Apache ZooKeeper's does when digests are disabled. Runs on the snapshot lane.
+   * Writes a snapshot that is sent elsewhere for a restore. The snapshot ends with the last zxid
+   * even if digests are disabled, as in Apache ZooKeeper. Runs on the snapshot lane.
    */
   public Path writeSnapshotToSend(ZkSnapshotState image) {
     return write(image, snapshotConfig.forExport(), () -> true);

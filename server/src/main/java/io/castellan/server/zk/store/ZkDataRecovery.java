@@ -90,8 +90,8 @@ public final class ZkDataRecovery {
 
   private void warnIfBehindSnapshot(long recoveredZxid) {
     for (ZkDataDirLayout.ZxidFile skipped : layout.snapshots()) {
-      // Ignore a snapshot taken at the start of an epoch: its zxid has a counter of 0 and belongs
-      // to no transaction, so the logs need not reach it.
+      // Do not report missing transactions for a snapshot taken at the start of an epoch. Its zxid
+      // has counter 0 and belongs to no transaction, so the logs may legitimately end before it.
       if (skipped.zxid() > recoveredZxid && (int) skipped.zxid() != 0) {
         log.error(
             "Recent ZooKeeper transactions are missing, because a snapshot is corrupt and the"
@@ -143,9 +143,9 @@ public final class ZkDataRecovery {
   }
 
   /**
-   * Returns whether the file is an empty or zeroed {@code snapshot.0}. That snapshot holds only the
-   * empty tree, so no data is lost with it. A large or partly readable file of that name may be a
-   * restored backup, and does not count.
+   * Returns whether the file is a {@code snapshot.0} that is empty or contains only zeros. Ignoring
+   * such a file loses no data, because the initial snapshot holds only the empty tree. Returns
+   * false for a large or partly readable {@code snapshot.0}, which may be a restored backup.
    */
   private static boolean isBlankInitialSnapshot(ZkDataDirLayout.ZxidFile snapshot) {
     try {

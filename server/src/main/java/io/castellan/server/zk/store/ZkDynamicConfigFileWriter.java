@@ -47,7 +47,7 @@ public final class ZkDynamicConfigFileWriter {
   /**
    * Writes and fsyncs a proposed config.
    *
-   * @throws StorageException if it cannot be stored in either location
+   * @throws StorageException if it can be stored neither beside zoo.cfg nor in {@code dataDir}
    */
   public void writeProposed(Membership next) {
     write(ZkDynamicConfigFile.nextPath(zooCfg), next.fileText(true));
@@ -58,9 +58,10 @@ public final class ZkDynamicConfigFileWriter {
    * Writes and fsyncs the active config.
    *
    * @param noneProposed whether no later config is proposed
-   * @param clientPortInServerLine whether this server's line includes its client port, which
-   *     zoo.cfg then must not repeat
-   * @throws StorageException if it cannot be stored in either location
+   * @param clientPortInServerLine whether this server's {@code server.N} line includes its client
+   *     port, which zoo.cfg then must not repeat
+   * @throws StorageException if the config can be stored neither beside zoo.cfg nor in {@code
+   *     dataDir}
    */
   public void activate(Membership active, boolean noneProposed, boolean clientPortInServerLine) {
     Path file = ZkDynamicConfigFile.pathForVersion(zooCfg, active.version());
@@ -98,8 +99,8 @@ public final class ZkDynamicConfigFileWriter {
       log.error(
           "The ZooKeeper config on disk is invalid and must be fixed before the next restart: {}",
           e.getMessage());
-      // Store nothing: the membership after a restart will be whatever the operator puts in the
-      // corrected config.
+      // Do not write the fallback file to dataDir. The operator must fix the config before a
+      // restart, and that config then determines the membership.
       return false;
     }
     if (!found.contains(membership)) {

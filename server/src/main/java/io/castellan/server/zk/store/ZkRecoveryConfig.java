@@ -11,7 +11,7 @@ import io.castellan.zk.protocol.jute.JuteLimits;
  *     ({@code zookeeper.snapshot.trust.empty})
  */
 public record ZkRecoveryConfig(int maxLengthBytes, boolean trustEmptySnapshot) {
-  /** Apache ZooKeeper's defaults. */
+  /** The recovery options that match Apache ZooKeeper's defaults. */
   public static final ZkRecoveryConfig DEFAULT =
       new ZkRecoveryConfig(JuteLimits.DEFAULT_MAX_LENGTH_BYTES, false);
 }

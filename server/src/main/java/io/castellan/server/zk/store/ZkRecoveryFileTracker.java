@@ -32,7 +32,8 @@ final class ZkRecoveryFileTracker {
   private long lostThroughZxid;
 
   /**
-   * Rebuilds the state from the directories. No log may be open or extend beyond {@code lastZxid}.
+   * Rebuilds the list of needed snapshot and log files by scanning the data directories. No log
+   * file may be open, and none may contain a zxid above {@code lastZxid}.
    */
   synchronized void rescan(ZkDataDirLayout layout, long lastZxid) {
     lastZxids.clear();
@@ -73,7 +74,7 @@ final class ZkRecoveryFileTracker {
     }
   }
 
-  /** Returns the needed files that no longer exist. */
+  /** Returns the snapshot and log files that a restart would need but that no longer exist. */
   synchronized List<Path> findMissing() {
     List<Path> missing = new ArrayList<>();
     if (snapshot != null && Files.notExists(snapshot.path())) {
@@ -92,11 +93,11 @@ final class ZkRecoveryFileTracker {
   }
 
   /**
-   * Writes to disk the zxid up to which transaction logs have been lost, so that it is known after
-   * a restart. Call this before writing the snapshot that lets the server restart without those
-   * logs. Transactions missing at the end of an epoch leave no visible zxid gap, so a DIFF sync
-   * would otherwise skip them. Not synchronized, because the txnlog lane must not wait for this
-   * fsync.
+   * Persists the highest zxid of the transaction logs that were lost, so that the gap is still
+   * known after a restart. Without this record, a DIFF sync could silently skip transactions lost
+   * at the end of an epoch, because their absence does not show in the zxid sequence. Call this
+   * before writing the snapshot that replaces the lost logs. Not synchronized, because the txnlog
+   * lane must not wait for this fsync.
    */
   void storeGap(ZkDataDirLayout layout) {
     long zxid = lostThroughZxid();
@@ -129,7 +130,8 @@ final class ZkRecoveryFileTracker {
   }
 
   /**
-   * Returns the highest zxid of a log that was found deleted. The logs have a gap up to this zxid.
+   * Returns the highest zxid that was in a transaction log file found to be deleted. The remaining
+   * logs are complete only after this zxid.
    */
   synchronized long lostThroughZxid() {
     return lostThroughZxid;

@@ -7,14 +7,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The format options for writing snapshots. Apache ZooKeeper with digests enabled expects the last
- * zxid only after a digest, so snapshots in the data directory never have the zxid trailer alone.
+ * The format options for writing snapshots. With digests enabled, Apache ZooKeeper expects the
+ * digest to precede the last zxid at the end of a snapshot. A snapshot in the data directory
+ * therefore has the last-zxid trailer only if it also has the digest trailer.
  *
  * @param digest whether to write the digest trailer ({@code zookeeper.digest.enabled})
  * @param lastZxid whether to write the last-zxid trailer ({@code
  *     zookeeper.serializeLastProcessedZxid.enabled})
- * @param lastZxidWithoutDigest whether to write that trailer even without a digest, which only
- *     exported snapshots do
+ * @param lastZxidWithoutDigest whether to write the last-zxid trailer even without a digest, which
+ *     only exported snapshots do
  * @param compression {@code zookeeper.snapshot.compression.method}
  */
 public record ZkSnapshotConfig(
@@ -33,7 +34,10 @@ public record ZkSnapshotConfig(
     this(digest, lastZxid, false, compression);
   }
 
-  /** Returns the options for an exported snapshot, which must carry its own zxid. */
+  /**
+   * Returns the options for a snapshot that is exported for a restore. Such a snapshot ends with
+   * its last zxid even if digests are disabled.
+   */
   ZkSnapshotConfig forExport() {
     return new ZkSnapshotConfig(digest, lastZxid, true, compression);
   }

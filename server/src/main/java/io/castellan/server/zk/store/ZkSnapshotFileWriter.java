@@ -35,8 +35,8 @@ public final class ZkSnapshotFileWriter {
   private final Adler32 adler = new Adler32();
 
   /**
-   * A direct buffer, like the transaction log's, so that the shared serialization code sees one
-   * buffer type and stays fast.
+   * The write buffer. It is direct, like the transaction log's buffer, so that the JIT compiler
+   * sees only one buffer class in the serialization code that both use.
    */
   private final ByteBuf pending = Unpooled.directBuffer(2 * FLUSH_BYTES);
 
@@ -64,7 +64,7 @@ public final class ZkSnapshotFileWriter {
   }
 
   /**
-   * Writes a snapshot that a caller is waiting for.
+   * Writes a snapshot at full speed, without rate limiting.
    *
    * @see #write(ZkDataDirLayout, ZkSnapshotSource, ZkSnapshotConfig, BooleanSupplier)
    */
@@ -116,8 +116,8 @@ public final class ZkSnapshotFileWriter {
     try {
       DurableFileOps.rename(unfinished, target);
     } catch (StorageException failed) {
-      // Delete the file under whichever name it now has, because a snapshot that is reported as
-      // failed must not be loaded at the next startup.
+      // The failed rename may or may not have taken effect, so delete the file under whichever name
+      // it has. A snapshot that is reported as failed must not be loaded at the next startup.
       throw deleteAfterFailure(Files.exists(unfinished) ? unfinished : target, failed);
     }
     return target;

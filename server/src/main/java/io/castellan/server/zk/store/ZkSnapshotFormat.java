@@ -9,8 +9,8 @@ final class ZkSnapshotFormat {
   static final long DBID = -1;
 
   /**
-   * Terminates the node list and every checksum. The root node is therefore written with an empty
-   * path.
+   * The end marker of a snapshot, written after the last znode and after every checksum. Because
+   * "/" is reserved for this marker, the root znode is written with an empty path.
    */
   static final String END = "/";
 

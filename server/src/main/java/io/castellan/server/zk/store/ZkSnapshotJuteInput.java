@@ -18,8 +18,8 @@ final class ZkSnapshotJuteInput {
   private static final int BUFFER_BYTES = 1 << 16;
 
   /**
-   * The most that is allocated based on a length field alone. Larger buffers grow as the data
-   * arrives.
+   * The largest buffer that is allocated up front for a length read from the snapshot, which may be
+   * corrupt. For a greater length, the buffer grows as the data is read.
    */
   private static final int MAX_UPFRONT_ALLOCATION_BYTES = 1 << 20;
 

@@ -181,8 +181,8 @@ public final class ZkSnapshotReader {
   }
 
   /**
-   * Reads the digest trailer. Apache ZooKeeper writes zxid 0 if it has no digest, and may write a
-   * stale one from before the snapshot's zxid; both are ignored.
+   * Reads the digest at the end of the snapshot. The digest is ignored if its zxid is 0, which
+   * Apache ZooKeeper writes when it has no digest, or if its zxid is older than the snapshot's.
    */
   private void readDigest() throws IOException {
     long zxid = in.readLong("digest zxid");

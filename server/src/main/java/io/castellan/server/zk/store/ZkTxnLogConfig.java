@@ -14,6 +14,6 @@ package io.castellan.server.zk.store;
  */
 public record ZkTxnLogConfig(
     long preallocBytes, long sizeLimitBytes, boolean forceSync, long fsyncWarnMs) {
-  /** Apache ZooKeeper's defaults. */
+  /** The transaction log options that match Apache ZooKeeper's defaults. */
   public static final ZkTxnLogConfig DEFAULT = new ZkTxnLogConfig(64L << 20, -1, true, 1000);
 }

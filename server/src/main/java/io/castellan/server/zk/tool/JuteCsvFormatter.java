@@ -38,7 +38,7 @@ final class JuteCsvFormatter {
     return "s{" + fields(acl) + "}";
   }
 
-  /** Formats a top-level list of records, each of which ends with a newline. */
+  /** Formats a list of ACL entries in square brackets, with a newline after each entry. */
   static String lines(List<Acl> acls) {
     return "[" + String.join(", ", acls.stream().map(acl -> fields(acl) + "\n").toList()) + "]";
   }

@@ -18,9 +18,10 @@ public final class PrintZooCfgValueTool {
   private PrintZooCfgValueTool() {}
 
   /**
-   * Prints the value in the platform's file name encoding, or a one-line error.
+   * Prints the value of one zoo.cfg key in the platform's file name encoding, or prints a one-line
+   * error.
    *
-   * @param arguments the file and the key
+   * @param arguments the path of zoo.cfg and the key
    * @return the exit code
    */
   public static int run(List<String> arguments, PrintStream out, PrintStream err) {

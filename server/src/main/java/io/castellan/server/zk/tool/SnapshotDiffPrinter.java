@@ -44,8 +44,8 @@ final class SnapshotDiffPrinter {
   }
 
   /**
-   * Compares the depths or paths that the user enters interactively, until the deepest level is
-   * done or the input ends.
+   * Runs the interactive mode, in which the user enters a tree depth or a znode path to compare in
+   * the two snapshots. Stops after the deepest level or at the end of the input.
    */
   void runInteractive(BufferedReader in) throws IOException {
     int depth = 0;

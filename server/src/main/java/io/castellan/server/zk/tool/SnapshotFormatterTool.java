@@ -63,7 +63,7 @@ public final class SnapshotFormatterTool {
   private static void list(Path file, boolean withData, PrintStream out) throws ZkToolException {
     SnapshotZnodeCounter counter = new SnapshotZnodeCounter();
     read(file, counter);
-    // Apache ZooKeeper stores the root under two paths and counts both.
+    // Add one to match Apache ZooKeeper, which counts the root znode twice, as "" and as "/".
     out.printf("ZNode Details (count=%d):%n", counter.nodes() + 1);
     read(file, new SnapshotTextPrinter(out, withData));
   }

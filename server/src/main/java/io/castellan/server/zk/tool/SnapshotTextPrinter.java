@@ -26,7 +26,10 @@ final class SnapshotTextPrinter implements SnapshotZnodeVisitor {
   private final Map<Long, Integer> sessionTimeoutsMs = new LinkedHashMap<>();
   private final Map<Long, Integer> ephemeralCounts = new LinkedHashMap<>();
 
-  /** The snapshot's zxid, or a later one that a fuzzy snapshot partly contains. */
+  /**
+   * The highest zxid seen so far. It starts at the snapshot's zxid, and rises if a fuzzy snapshot
+   * contains znodes that later transactions changed.
+   */
   private long lastZxid;
 
   /**

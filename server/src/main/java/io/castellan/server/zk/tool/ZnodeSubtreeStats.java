@@ -23,7 +23,10 @@ final class ZnodeSubtreeStats {
     this.bytes = bytes;
   }
 
-  /** Adds the final totals of a child. */
+  /**
+   * Adds a child's descendant count and data size to this subtree's totals. The child's subtree
+   * must have been read completely.
+   */
   void add(ZnodeSubtreeStats child) {
     descendants += 1 + child.descendants;
     bytes += child.bytes;

@@ -10,10 +10,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes subtree totals while a snapshot is read, and keeps the nodes that pass a filter.
+ * Computes the descendant count and data size of each subtree while a snapshot is read, and keeps
+ * the znodes that pass a filter.
  *
- * <p>A snapshot is in depth-first order, so a subtree is complete when the next node lies outside
- * it. A rejected node is then the last in the list, because its descendants were rejected too.
+ * <p>A snapshot is in depth-first order, so a subtree is complete once a znode outside it is read.
+ * If the filter then rejects the subtree's root, that znode is the last element of the result list,
+ * because the filter has already rejected its descendants.
  */
 final class ZnodeSubtreeStatsCollector implements SnapshotZnodeVisitor {
   private final String start;
@@ -24,16 +26,16 @@ final class ZnodeSubtreeStatsCollector implements SnapshotZnodeVisitor {
   /**
    * Creates the collector.
    *
-   * @param start the path of the topmost node, which has depth 0
-   * @param filter tested on each complete subtree; if it rejects a node it must have rejected all
-   *     of its descendants
+   * @param start the path of the topmost znode, which has depth 0
+   * @param filter decides whether to keep a znode once its subtree has been read; it must not
+   *     reject a znode while keeping one of its descendants
    */
   ZnodeSubtreeStatsCollector(String start, Predicate<ZnodeSubtreeStats> filter) {
     this.start = start;
     this.filter = filter;
   }
 
-  /** Returns the retained nodes, parents before children. */
+  /** Returns the subtree totals of the collected znodes, parents before children. */
   List<ZnodeSubtreeStats> subtrees() {
     return subtrees;
   }

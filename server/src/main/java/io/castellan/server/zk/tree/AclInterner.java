@@ -16,8 +16,9 @@ import java.util.Map;
  */
 public final class AclInterner {
   /**
-   * Holds one ACL per hash code. A client can create any number of ACLs with the same hash code;
-   * not sharing them costs some memory, whereas chaining them would cost quadratic time.
+   * The interned ACLs, at most one per hash code. An ACL whose hash code collides with another's is
+   * not shared, which costs some memory. Chaining collisions instead would let a client cause
+   * quadratic lookup time by creating many colliding ACLs.
    */
   private final Map<Integer, Entry> byHash = new HashMap<>();
 

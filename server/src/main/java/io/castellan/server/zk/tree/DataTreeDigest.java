@@ -31,7 +31,8 @@ final class DataTreeDigest {
     if (node.data != null) {
       crc.update(node.data);
     }
-    // The field order differs from the stored stat: here pzxid follows mzxid.
+    // The digest hashes the stat fields in a different order than snapshots store them: here pzxid
+    // comes right after mzxid.
     byte[] stat =
         ByteBuffer.allocate(STAT_BYTES)
             .putLong(node.czxid)

@@ -37,7 +37,10 @@ public final class DataTreeEditor {
     return image;
   }
 
-  /** Returns the number of znodes visited so far to compute the usage of new quotas. */
+  /**
+   * Returns the number of znodes that this editor has traversed to compute the initial usage of
+   * newly created quotas.
+   */
   public long recountedNodes() {
     return recountedNodes;
   }
@@ -85,9 +88,9 @@ public final class DataTreeEditor {
     Znode node = finish(builder, path);
     Znode.Builder parentBuilder = parent.toBuilder();
     parentBuilder.children = parent.children().with(node);
-    // When the log is replayed, the parent may be newer than this transaction, and its cversion and
-    // pzxid must not go back. As in Apache ZooKeeper, they also stop advancing once cversion
-    // overflows, so every later sequential znode is given the same number.
+    // Never move the parent's cversion and pzxid backwards: during log replay, the parent may
+    // already be newer than this transaction. As in Apache ZooKeeper, this check also freezes both
+    // values once cversion overflows, so all later sequential znodes get the same number.
     if (parentCversion > parent.cversion()) {
       parentBuilder.cversion = parentCversion;
       parentBuilder.pzxid = zxid;
@@ -251,8 +254,8 @@ public final class DataTreeEditor {
   }
 
   /**
-   * Advances the parent's cversion and pzxid for a child that a fuzzy snapshot already contains,
-   * unless the parent is newer.
+   * Advances the parent's cversion and pzxid when a create is replayed for a child that the fuzzy
+   * snapshot already contains. Does nothing if the parent's cversion already covers that create.
    */
   private void advanceParentCounters(
       Znode[] ancestors, String parentPath, int parentCversion, long zxid) {

@@ -12,6 +12,6 @@ package io.castellan.server.zk.tree;
  */
 public record DataTreeOptions(
     boolean digestEnabled, boolean extendedTypesEnabled, boolean emulate353TtlNodes) {
-  /** Apache ZooKeeper's defaults. */
+  /** The data tree options that match Apache ZooKeeper's defaults. */
   public static final DataTreeOptions DEFAULT = new DataTreeOptions(true, false, false);
 }

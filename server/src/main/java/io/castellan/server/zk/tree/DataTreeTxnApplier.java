@@ -110,8 +110,8 @@ public final class DataTreeTxnApplier {
   }
 
   /**
-   * Deletes the ephemerals that the leader listed, and any others that the session owns on this
-   * server (ZOOKEEPER-3145).
+   * Deletes a closing session's ephemeral znodes: those listed in the closeSession transaction, and
+   * any others that the session owns in this server's tree (ZOOKEEPER-3145).
    */
   private static void closeSession(
       DataTreeEditor editor,

@@ -36,7 +36,7 @@ public final class EphemeralIndex {
     count = 0;
   }
 
-  /** Returns the paths that a session owns, in no particular order. */
+  /** Returns the paths of a session's ephemeral znodes, in no particular order. */
   public List<String> of(long sessionId) {
     Set<String> paths = pathsBySession.get(sessionId);
     return paths == null ? List.of() : new ArrayList<>(paths);

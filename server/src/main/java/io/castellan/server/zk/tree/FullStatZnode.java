@@ -108,8 +108,8 @@ final class FullStatZnode extends Znode {
   }
 
   /**
-   * Returns the stored digest. It is cached because a parent's digest is needed whenever a child is
-   * created or deleted.
+   * Returns this znode's cached digest. Caching avoids recomputing a parent's digest whenever a
+   * child is created or deleted.
    */
   @Override
   int digest(String path, DataTreeOptions options) {

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds a data tree from the znodes of a snapshot. Used by a single thread.
  *
- * <p>A snapshot lists znodes depth-first, so only the ancestors of the latest znode can still
- * receive children. Only those stay open; every other znode is built exactly once, whereas a {@link
- * DataTreeEditor} would copy each parent for every child. If the znodes arrive in another order,
- * with parents still before their children, the tree built so far is finished and the remaining
- * znodes are inserted one by one.
+ * <p>A snapshot lists znodes depth-first, so only the latest znode and its ancestors can still
+ * receive children. Every other znode is complete and is built exactly once, whereas a {@link
+ * DataTreeEditor} would copy a parent for each of its children. If the order turns out not to be
+ * depth-first, the remaining znodes are inserted one by one into the tree built so far. Parents
+ * must still precede their children.
  */
 final class SnapshotDataTreeBuilder {
   private final DataTreeOptions options;
@@ -25,7 +25,7 @@ final class SnapshotDataTreeBuilder {
   private int count = 1;
   private long pathAndDataBytes;
 
-  /** A znode that may still receive children. The root's path is empty. */
+  /** A znode whose children are still being read from the snapshot. The root's path is empty. */
   private static final class OpenZnode {
     private final String path;
     private final Znode.Builder builder;
@@ -137,8 +137,9 @@ final class SnapshotDataTreeBuilder {
   }
 
   /**
-   * Finishes the open znodes that are not ancestors of the path. Returns false if no open znode is
-   * its parent.
+   * Walks up from the previously read znode to the parent of the given path, and builds each znode
+   * that it leaves, because those can get no more children. Returns false if the parent is not
+   * among the unfinished znodes.
    */
   private boolean closeUntilParent(String path, int nameStart) {
     int parent = open.size() - 1;

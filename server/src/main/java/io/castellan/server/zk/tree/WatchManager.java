@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Stores all watches and triggers them when znodes change. Owned by the ensemble lane.
  *
  * <p>Data watches and child watches are in separate tables, each mapping a path to its watchers.
- * The modes that a watcher holds on a path are in its own {@link WatchedPaths}, so a path with a
- * single watcher, the common case, costs one map entry on each side and no set.
+ * Each watcher stores its own watch modes per path in a {@link WatchedPaths}. In the common case of
+ * one watcher per path, a watch therefore costs only one entry in the table and one in the watcher,
+ * and no set is allocated.
  */
 public final class WatchManager {
   private final Map<String, Object> dataWatches = new HashMap<>();
@@ -286,7 +287,11 @@ public final class WatchManager {
     return watchers;
   }
 
-  /** Removes a watcher from a table value. Returns null if none is left, which removes the path. */
+  /**
+   * Removes a watcher from the watchers of one path, which are stored as either a single watcher or
+   * a set. Returns the remaining watchers, or null if none is left, so that the path is removed
+   * from the map.
+   */
   private static @Nullable Object removeWatcher(Object entryValue, ServerSideZnodeWatcher watcher) {
     if (entryValue instanceof ServerSideZnodeWatcher) {
       return null;

@@ -2,11 +2,14 @@ package io.castellan.server.zk.tree;
 
 /** The lifetime and scope of a watch. One watcher may hold all modes on the same path. */
 public enum WatchMode {
-  /** Fires once. */
+  /** A one-time watch, which is removed when it fires. */
   STANDARD(1),
-  /** Fires until it is removed. */
+  /** A persistent watch, which keeps firing until it is removed. */
   PERSISTENT(2),
-  /** Fires until it is removed, also for all descendants, but never with NodeChildrenChanged. */
+  /**
+   * A persistent recursive watch, which fires for the znode and all its descendants until it is
+   * removed. It never fires NodeChildrenChanged.
+   */
   RECURSIVE(4);
 
   private final int bit;

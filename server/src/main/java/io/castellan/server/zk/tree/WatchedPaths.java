@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The paths that one watcher watches, with the watch modes of each. This is the watcher's side of
- * the {@link WatchManager}. Owned by the ensemble lane.
+ * The paths that one watcher watches, with the watch modes of each. It is the reverse index of the
+ * {@link WatchManager}, which maps paths to watchers. Owned by the ensemble lane.
  */
 public final class WatchedPaths {
   private final Map<String, Integer> data = new HashMap<>(2);

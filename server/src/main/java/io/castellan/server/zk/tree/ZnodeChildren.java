@@ -88,7 +88,10 @@ public final class ZnodeChildren {
         : ZnodeNameHashCollisionTree.find((ZnodeNameHashCollisionTree) slot, target.nameBytes());
   }
 
-  /** Returns the znode or collision node in the slot for the hash, or null if the slot is empty. */
+  /**
+   * Returns the content of the trie slot for this hash: a znode, a tree of znodes whose name hashes
+   * collide, or null if the slot is empty.
+   */
   private @Nullable Object slot(int hash) {
     Branch branch = root;
     for (int shift = 0; ; shift += BITS) {

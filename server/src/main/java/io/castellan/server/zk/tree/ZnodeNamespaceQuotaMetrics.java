@@ -14,7 +14,8 @@ public final class ZnodeNamespaceQuotaMetrics {
   private ZnodeNamespaceQuotaMetrics() {}
 
   /**
-   * Collects the totals by walking the quota subtree, which is small.
+   * Collects each namespace's quota limits and usage by walking {@code /zookeeper/quota}, which is
+   * small.
    *
    * @param maxNamespaces the maximum number of namespaces to report
    */

@@ -37,7 +37,10 @@ final class ZnodeQuotaTracker {
     return isStatsPath(path) ? recount(counted, prefixOf(path)) : counted;
   }
 
-  /** Returns the number of znodes that {@link #afterCreate} visits for this path. */
+  /**
+   * Returns the number of znodes that {@link #afterCreate} must traverse to compute quota usage. It
+   * is 0 unless the path is a quota's {@code zookeeper_stats} znode.
+   */
   static int recountCost(ImmutableDataTree image, String path) {
     Znode subtreeRoot = isStatsPath(path) ? image.find(prefixOf(path)) : null;
     return subtreeRoot == null ? 0 : subtreeRoot.children().descendantCount();
@@ -113,7 +116,10 @@ final class ZnodeQuotaTracker {
     return nearest;
   }
 
-  /** Returns the path that a limits or stats znode applies to. */
+  /**
+   * Returns the path on which a quota is set, given the path of its {@code zookeeper_limits} or
+   * {@code zookeeper_stats} znode.
+   */
   private static String prefixOf(String nodePath) {
     return nodePath.substring(ImmutableDataTree.QUOTA.length(), nodePath.lastIndexOf('/'));
   }

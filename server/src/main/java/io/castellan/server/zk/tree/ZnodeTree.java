@@ -40,7 +40,7 @@ public final class ZnodeTree {
     this.image = ImmutableDataTree.empty(options);
   }
 
-  /** Returns the current tree image. */
+  /** Returns the current immutable version of the data tree. */
   public ImmutableDataTree image() {
     return image;
   }
@@ -199,8 +199,8 @@ public final class ZnodeTree {
   }
 
   /**
-   * Sets the last zxid from the end of a snapshot. It is used only if there is no log to replay and
-   * the snapshot's file name has zxid 0.
+   * Sets the tree's last zxid to the one stored at the end of a snapshot, but only if the zxid in
+   * the snapshot's file name is 0.
    */
   public void loadLastZxid(long zxid) {
     if (lastZxid == 0) {

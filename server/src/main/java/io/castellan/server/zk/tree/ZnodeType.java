@@ -5,13 +5,16 @@ package io.castellan.server.zk.tree;
  * stored ephemeralOwner field.
  */
 public enum ZnodeType {
-  /** Never deleted automatically. */
+  /** A znode that is never deleted automatically. */
   PERSISTENT,
-  /** Deleted when its session closes. */
+  /** A znode that is deleted when its session closes. */
   EPHEMERAL,
-  /** Deleted some time after its last child is deleted. */
+  /** A znode that is deleted some time after its last child is deleted. */
   CONTAINER,
-  /** Deleted when it has no children and has not been modified within its time to live. */
+  /**
+   * A znode that is deleted when it has no children and has not been modified within its time to
+   * live.
+   */
   TTL;
 
   /** The stored ephemeralOwner value of a container znode. */

@@ -38,7 +38,10 @@ public final class OutstandingZnodeChanges {
     return image;
   }
 
-  /** Returns the applied state, which supplies the ACL interner and the committed ephemerals. */
+  /**
+   * Returns the data tree without the outstanding changes. It supplies the shared ACL lists and the
+   * ephemeral znodes that already exist.
+   */
   ZnodeTree applied() {
     return applied;
   }
@@ -57,9 +60,9 @@ public final class OutstandingZnodeChanges {
   }
 
   /**
-   * Records that a transaction has been committed. The ephemeral znodes that it creates stay
-   * tracked here until it is applied to the tree, because a client may send another request in
-   * between, and that request is prepared immediately.
+   * Records that a transaction has been committed. Its ephemeral znodes stay tracked here until the
+   * transaction is applied to the tree, because the leader may prepare the client's next request
+   * before then.
    */
   public void onCommitted(PreparedZkTxn prepared) {
     committed.add(prepared);

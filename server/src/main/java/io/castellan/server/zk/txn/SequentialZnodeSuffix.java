@@ -7,8 +7,8 @@ final class SequentialZnodeSuffix {
   private SequentialZnodeSuffix() {}
 
   /**
-   * Formats the counter like {@code %010d}. After an overflow, the zero padding follows the minus
-   * sign.
+   * Formats the counter like {@code %010d}. If the counter has overflowed to a negative number, the
+   * padding zeros come after the minus sign.
    */
   static String of(int counter) {
     String digits = Integer.toString(counter);

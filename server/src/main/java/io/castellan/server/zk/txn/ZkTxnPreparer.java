@@ -42,8 +42,8 @@ public final class ZkTxnPreparer {
   private static final Logger log = LoggerFactory.getLogger(ZkTxnPreparer.class);
 
   /**
-   * A new quota makes the server count the znodes in its subtree. One multi may count at most twice
-   * the number of znodes in the whole tree, plus this allowance.
+   * Limits how many znodes one multi may traverse to compute the usage of the quotas that it
+   * creates. The limit is twice the number of znodes in the whole tree, plus this constant.
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 

@@ -16,7 +16,7 @@ public record ZkTxnPreparerConfig(
     boolean reconfigEnabled,
     boolean enforceQuota,
     ZkRequestLimits limits) {
-  /** Apache ZooKeeper's defaults. */
+  /** The transaction preparation options that match Apache ZooKeeper's defaults. */
   public static final ZkTxnPreparerConfig DEFAULT =
       new ZkTxnPreparerConfig(true, false, false, ZkRequestLimits.DEFAULT);
 }

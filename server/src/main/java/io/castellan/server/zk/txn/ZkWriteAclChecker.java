@@ -51,8 +51,8 @@ final class ZkWriteAclChecker {
   }
 
   /**
-   * Resets the cached permission decisions and the byte count of expanded {@code auth} ACL entries,
-   * before the next request is prepared.
+   * Clears the per-request state before the next request is prepared. That state is the cache of
+   * ACL check results and the number of bytes added by expanding {@code auth} ACL entries.
    */
   void reset() {
     cache.clear();

@@ -43,8 +43,8 @@ public final class CommittedProposalCache {
   }
 
   /**
-   * Returns the last committed zxid. It is ahead of {@code treeZxid} while the actions that apply
-   * transactions are queued behind a disk operation.
+   * Returns the last committed zxid. It can be higher than {@code treeZxid}, because committed
+   * transactions may wait for a disk operation before they are applied to the data tree.
    */
   long committedZxid(long treeZxid) {
     return Math.max(treeZxid, lastAddedZxid);

@@ -32,8 +32,8 @@ public final class ForeignEpochDetector {
   }
 
   /**
-   * Resets the detector when this server joins a leader, so that earlier leaders with a lower epoch
-   * no longer count as evidence.
+   * Forgets all leaders that were seen with an epoch below this server's currentEpoch. Called when
+   * this server joins a leader.
    */
   public void reset() {
     suspected = false;

@@ -159,10 +159,10 @@ final class LeaderActivation {
   }
 
   /**
-   * Returns whether a server's history must come from another ensemble. A server only reaches a
-   * currentEpoch that a quorum has accepted, and the quorum that follows this leader has accepted
-   * no later one. Such a server's history would win the next election and replace all of this
-   * ensemble's data.
+   * Returns whether a server's data must come from another ensemble, because its currentEpoch is
+   * higher than the epoch of this established leader. That cannot happen within one ensemble: a
+   * quorum would have had to accept the higher epoch, but a quorum still follows this leader. Such
+   * a server would win the next election and replace all of this ensemble's data.
    */
   private boolean hasForeignHistory(long serverId) {
     if (!isEstablished() || currentEpochs.applyAsLong(serverId) <= epoch()) {

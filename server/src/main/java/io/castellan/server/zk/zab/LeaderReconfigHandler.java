@@ -82,7 +82,10 @@ final class LeaderReconfigHandler implements ReconfigValidator {
     return quorumConfig.lastSeen().text();
   }
 
-  /** Gives an unversioned config its first version, which is the first zxid of the new epoch. */
+  /**
+   * If the ensemble config still has version 0, proposes the same config with the first zxid of the
+   * new epoch as its version.
+   */
   void onEpoch(long epoch, List<ZabAction> actions) {
     if (quorumConfig.lastSeen().version() == 0) {
       propose(quorumConfig.active().at(Zxid.first(epoch)), actions);
@@ -142,8 +145,8 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /**
-   * Activates a committed reconfig. If this server cannot lead in the new config, it designates the
-   * voter that has acknowledged the most as its successor and stops committing.
+   * Activates a committed reconfig. If this server cannot lead in the new config, it stops
+   * committing and designates the voter with the highest acknowledged zxid as the next leader.
    */
   void onCommitted(
       LoggedTxn txn, OutstandingProposals proposals, long nowMs, List<ZabAction> actions) {

@@ -69,11 +69,11 @@ public final class LearnerReconfigHandler {
   }
 
   /**
-   * Adopts the config sent with NEWLEADER. It replaces any proposed config seen earlier, which may
-   * have been lost with its leader.
+   * Adopts the config sent with NEWLEADER. It replaces any config that an earlier leader proposed,
+   * because that proposal may never have been committed.
    *
    * @param text the config, empty from a 3.4 leader
-   * @return false if this server leaves its role
+   * @return false if the config is invalid, in which case this learner leaves its role
    */
   boolean onNewLeader(String text, List<ZabAction> actions) {
     if (!quorumConfig.isReconfigEnabled() || text.isBlank()) {
@@ -103,9 +103,9 @@ public final class LearnerReconfigHandler {
   /**
    * Activates the config sent with NEWLEADER once the leader is established.
    *
-   * @param uncommitted the uncommitted proposals; a config proposed by one of them is not activated
-   *     yet
-   * @return false if this server leaves its role
+   * @param uncommitted the uncommitted proposals; if one of them proposes that config, it is not
+   *     activated yet
+   * @return false if the new config requires this learner to leave its role
    */
   boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabAction> actions) {
     Membership next = leaderConfig;

@@ -25,23 +25,27 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
   }
 
   /**
-   * Returns whether the learner's last zxid precedes the committed log and so may be in the
-   * transaction log.
+   * Returns whether the learner's last zxid is older than the in-memory committed log, in which
+   * case it may still be found in the transaction log on disk.
    */
   static boolean mayBeOnDisk(long learnerZxid, CommittedProposalCache log) {
     return learnerZxid > 0 && !log.isEmpty() && learnerZxid < log.firstZxid();
   }
 
-  /** Returns the plan for a learner whose last zxid was found in the transaction log. */
+  /**
+   * Returns a DIFF sync plan for a learner whose last zxid was found in the transaction log on
+   * disk.
+   */
   static LearnerSyncPlan fromDisk(CommittedProposalCache log) {
     return new LearnerSyncPlan(Kind.DIFF, log.lastZxid(), log.from(log.firstZxid()), true);
   }
 
   /**
-   * Chooses a plan from the in-memory committed log alone.
+   * Chooses between DIFF, TRUNC and SNAP for a learner, using only the in-memory committed log.
    *
    * @param learnerZxid the last zxid in the learner's log
-   * @param lastZxid the leader's last committed zxid, or the zxid that its tree started from
+   * @param lastZxid the leader's last committed zxid or, before its first commit, the zxid at which
+   *     its tree started
    * @param log the leader's recently committed transactions
    * @param forceSnapshotSync whether every learner is synced with SNAP ({@code
    *     zookeeper.forceSnapshotSync})
@@ -73,7 +77,10 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
     return withinCommittedLog(learnerZxid, lastZxid, log);
   }
 
-  /** Chooses a plan for a learner whose last zxid lies within the range of the committed log. */
+  /**
+   * Chooses how to sync a learner whose last zxid lies within the range of the in-memory committed
+   * log.
+   */
   private static LearnerSyncPlan withinCommittedLog(
       long learnerZxid, long lastZxid, CommittedProposalCache log) {
     List<LoggedTxn> from = log.from(learnerZxid);

@@ -31,13 +31,19 @@ public final class LearnerSyncReceiver {
   /** Proposals that are not yet committed, in zxid order. */
   private final Deque<LoggedTxn> proposed = new ArrayDeque<>();
 
-  /** Committed transactions in zxid order, to be logged on NEWLEADER. */
+  /**
+   * The committed transactions received during the sync, in zxid order. They are written to the
+   * transaction log when NEWLEADER arrives.
+   */
   private final List<LoggedTxn> history = new ArrayList<>();
 
   /** Transactions committed between NEWLEADER and UPTODATE. */
   private final Deque<LoggedTxn> committedAfterNewLeader = new ArrayDeque<>();
 
-  /** Zxids logged after NEWLEADER, each of which needs its own ACK. */
+  /**
+   * The zxids of the transactions logged after NEWLEADER. The ACK of NEWLEADER does not cover them,
+   * so each needs its own ACK.
+   */
   private final List<Long> loggedAfterNewLeader = new ArrayList<>();
 
   private boolean txnLogEnabled = true;
@@ -91,8 +97,8 @@ public final class LearnerSyncReceiver {
   }
 
   /**
-   * Stops logging transactions, so that only snapshots are persisted. currentEpoch is not written
-   * either, because it would claim a history that is not on disk.
+   * Disables the transaction log, so that only snapshots are persisted. The currentEpoch file is
+   * then not updated either, because it would claim that the leader's history is on disk.
    */
   void disableTxnLog() {
     txnLogEnabled = false;
@@ -170,8 +176,9 @@ public final class LearnerSyncReceiver {
     }
     stage = Stage.EPOCH_ACKED;
     if (epoch == diskState.acceptedEpoch()) {
-      // This server already accepted this epoch, possibly from another leader. Its ACKEPOCH says
-      // so, so that it does not count toward the quorums of two leaders.
+      // This server has already accepted this epoch, possibly from another leader. Mark the
+      // ACKEPOCH as ALREADY_ACCEPTED, so that this server is not counted in the quorums of two
+      // leaders of the same epoch.
       return List.of(ackEpoch(ZabMessage.AckEpoch.ALREADY_ACCEPTED));
     }
     return List.of(new ZabAction.WriteAcceptedEpoch(epoch), ackEpoch(diskState.currentEpoch()));
@@ -249,8 +256,9 @@ public final class LearnerSyncReceiver {
   }
 
   /**
-   * Drops the digest of a transaction that follows a SNAP. Apache ZooKeeper sends a fuzzy snapshot
-   * that may include later transactions, so digests cannot be checked before NEWLEADER.
+   * Removes the digest from a transaction that the leader sends during a SNAP sync. An Apache
+   * ZooKeeper snapshot is fuzzy and may already include later transactions, so digests cannot be
+   * checked before NEWLEADER.
    */
   private LoggedTxn stripDigestAfterSnap(LoggedTxn txn) {
     return syncStart instanceof ZabMessage.Snap
@@ -276,8 +284,8 @@ public final class LearnerSyncReceiver {
   }
 
   /**
-   * Advances the last zxid to this transaction, and returns whether it followed without a gap
-   * within the epoch (ZOOKEEPER-4925).
+   * Sets the last zxid to this transaction's zxid. Returns false if the new zxid is not higher than
+   * the previous one, or skips a zxid within the same epoch (ZOOKEEPER-4925).
    */
   private boolean advanceIfNext(LoggedTxn txn) {
     boolean next =

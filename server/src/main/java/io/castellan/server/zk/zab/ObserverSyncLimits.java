@@ -8,7 +8,7 @@ package io.castellan.server.zk.zab;
  * @param maxDiffSyncs the limit for DIFF and TRUNC syncs ({@code leader.maxConcurrentDiffSyncs})
  */
 public record ObserverSyncLimits(int maxSnapSyncs, int maxDiffSyncs) {
-  /** Apache ZooKeeper's defaults. */
+  /** Apache ZooKeeper's default limits on concurrent SNAP and DIFF syncs. */
   public static final ObserverSyncLimits DEFAULT = new ObserverSyncLimits(10, 100);
 
   int limitFor(LearnerSyncPlan.Kind kind) {

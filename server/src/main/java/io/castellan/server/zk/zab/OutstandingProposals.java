@@ -33,9 +33,10 @@ final class OutstandingProposals {
   }
 
   /**
-   * Moves all outstanding proposals to the quorum of a newly committed config. Voters of the old
-   * config may no longer respond. This is safe because any later leader has the reconfig, which
-   * precedes these proposals, and so also needs a quorum of the new config.
+   * Makes all outstanding proposals require a quorum of the newly committed config, because voters
+   * of the old config may no longer respond. This is safe because the reconfig precedes these
+   * proposals. Any later leader has the reconfig in its log, and therefore also needs a quorum of
+   * the new config.
    */
   void setQuorumVerifier(JointQuorumVerifier quorumVerifier) {
     List<PendingProposal> all = List.copyOf(pending);
@@ -78,8 +79,9 @@ final class OutstandingProposals {
   }
 
   /**
-   * Removes and returns the proposals that a quorum has acknowledged, in zxid order. It stops after
-   * a reconfig, which determines whether this server may commit the rest.
+   * Removes and returns the proposals that a quorum has acknowledged, in zxid order. The list ends
+   * at the first reconfig, because the new config determines whether this server remains leader and
+   * may commit later proposals.
    */
   List<PreparedZkTxn> takeCommitted() {
     List<PreparedZkTxn> committed = new ArrayList<>();
@@ -103,8 +105,8 @@ final class OutstandingProposals {
   }
 
   /**
-   * Returns when the oldest proposal that the server has not acknowledged was made, or the default
-   * if there is none.
+   * Returns the time at which the leader made the oldest proposal that this follower has not
+   * acknowledged, or {@code defaultMs} if it has acknowledged all of them.
    */
   long waitingSinceMs(long serverId, long defaultMs) {
     long acked = ackedUpTo.getOrDefault(serverId, -1L);

@@ -36,7 +36,8 @@ final class QuorumLivenessCheck {
     if (nowMs - learner.lastHeardMs > timeoutMs) {
       return learner + " sent no packet for " + timeoutMs + " ms";
     }
-    // For proposals made before the learner synced, the timeout starts when it synced.
+    // Time out a learner that is slow to acknowledge a proposal. If the proposal was made before
+    // the learner finished syncing, count from the end of the sync.
     long waitingSinceMs =
         Math.max(learner.syncedMs, proposals.waitingSinceMs(learner.serverId, nowMs));
     if (synced && !learner.observer && nowMs - waitingSinceMs > timeouts.syncMs()) {

@@ -80,11 +80,11 @@ public sealed interface ZabAction {
   record SearchTxnLog(long connection, long zxid) implements ZabAction {}
 
   /**
-   * Streams committed transactions from the transaction log to a learner, ahead of any later
-   * message to it. Does not block later actions.
+   * Streams committed transactions from the transaction log to a learner. Later actions do not
+   * wait, but later messages to that learner are sent after these transactions.
    *
-   * @param afterZxid the learner's last zxid, exclusive
-   * @param untilZxid the first zxid not to send, which is also in the log
+   * @param afterZxid the learner's last zxid; streaming starts after it
+   * @param untilZxid the exclusive end of the range; the log must contain this zxid
    */
   record SendFromTxnLog(long connection, long afterZxid, long untilZxid) implements ZabAction {}
 

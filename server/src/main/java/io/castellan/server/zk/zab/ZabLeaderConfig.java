@@ -20,7 +20,9 @@ public record ZabLeaderConfig(
     boolean multiAddressEnabled,
     long maxTimeToWaitForEpochMs,
     ObserverSyncLimits syncLimits) {
-  /** Uses Apache ZooKeeper's defaults for the remaining values. */
+  /**
+   * Creates a leader config with Apache ZooKeeper's defaults for the options that are not passed.
+   */
   public ZabLeaderConfig(
       QuorumTimeouts timeouts, boolean forceSnapshotSync, boolean standaloneEnabled) {
     this(timeouts, forceSnapshotSync, standaloneEnabled, false, -1, ObserverSyncLimits.DEFAULT);

@@ -64,9 +64,10 @@ public sealed interface ZabMessage {
   record LeaderInfo(long epoch) implements ZabMessage {}
 
   /**
-   * DIFF: the learner's history is a prefix of the leader's, and the missing transactions follow.
+   * DIFF: the learner's history is a prefix of the leader's, and the leader sends the missing
+   * transactions next.
    *
-   * @param zxid the last transaction that follows
+   * @param zxid the zxid of the last of those transactions
    */
   record Diff(long zxid) implements ZabMessage {}
 
@@ -139,6 +140,9 @@ public sealed interface ZabMessage {
   /** REVALIDATE from the leader: reports whether the session is alive. */
   record RevalidateResponse(long sessionId, boolean valid) implements ZabMessage {}
 
-  /** SYNC: all commits that precede the learner's oldest sync request have been sent. */
+  /**
+   * SYNC: the leader's response to the learner's oldest pending sync request. Every commit that
+   * precedes that request has already been sent.
+   */
   record SyncResponse() implements ZabMessage {}
 }

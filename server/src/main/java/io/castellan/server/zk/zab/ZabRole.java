@@ -70,8 +70,9 @@ public sealed interface ZabRole
   List<ZabAction> onTick(long nowMs);
 
   /**
-   * Returns the actions that bring the tree up to the end of the log, because a vote carries the
-   * last logged zxid (Zab 1.0). Called after the role has ended and the log is fsynced.
+   * Returns the actions that apply all logged but unapplied transactions to the data tree. The tree
+   * must match the log before an election, because a vote carries the last logged zxid (Zab 1.0).
+   * Called after the role has ended and the log is fsynced.
    */
   List<ZabAction> onRoleEnded();
 

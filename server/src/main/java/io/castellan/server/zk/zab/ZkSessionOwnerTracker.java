@@ -38,8 +38,9 @@ final class ZkSessionOwnerTracker implements ZkSessionValidator {
   }
 
   /**
-   * Rejects an unknown session as the owner of an ephemeral node. It may be local to another server
-   * or may have just closed, and then the node would never be deleted.
+   * Checks that a session may own an ephemeral znode. An unknown session is rejected, because it
+   * may be local to another server or may have just closed, and its znode would then never be
+   * deleted.
    */
   @Override
   public KeeperError checkGlobal(long sessionId) {

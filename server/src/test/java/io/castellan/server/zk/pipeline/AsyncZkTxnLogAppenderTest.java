@@ -115,7 +115,10 @@ class AsyncZkTxnLogAppenderTest {
     public void close() {}
   }
 
-  /** An action executor that puts the server in quorum mode and does nothing. */
+  /**
+   * A no-op action executor. Registering it makes the log appender behave as in a quorum member
+   * rather than in a standalone server.
+   */
   private static final class NoOpActionExecutor implements QuorumZabActionExecutor {
     @Override
     public boolean begin(ZabAction step, Runnable next) {

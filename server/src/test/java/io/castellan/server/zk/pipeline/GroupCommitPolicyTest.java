@@ -25,7 +25,7 @@ class GroupCommitPolicyTest {
   }
 
   @Test
-  void concurrentWritesWaitForThreeFsyncDurations() {
+  void concurrentWritesDelayFsyncByThreeTimesFsyncLatency() {
     GroupCommitPolicy groupCommitPolicy = new GroupCommitPolicy(ZooFlush.STOCK);
     simulateConcurrentWrites(groupCommitPolicy, FSYNC_NANOS);
     long waitNanos = groupCommitPolicy.waitNanos(2, nowNanos);
@@ -43,7 +43,7 @@ class GroupCommitPolicyTest {
   }
 
   @Test
-  void stopsDelayingSoonAfterConcurrencyEnds() {
+  void stopsDelayingFsyncsSoonAfterConcurrentWritesStop() {
     GroupCommitPolicy groupCommitPolicy = new GroupCommitPolicy(ZooFlush.STOCK);
     simulateConcurrentWrites(groupCommitPolicy, FSYNC_NANOS);
     int waited = 0;

@@ -53,7 +53,7 @@ class ProposalBatchPolicyTest {
   }
 
   @Test
-  void holdsBatchUntilAllSessionsOfPreviousBatchWriteAgain() {
+  void delaysBatchUntilEverySessionFromPreviousBatchSendsAnotherWrite() {
     plan(ALICE);
     plan(BOB);
     send();

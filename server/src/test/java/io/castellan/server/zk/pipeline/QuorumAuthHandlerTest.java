@@ -108,7 +108,7 @@ class QuorumAuthHandlerTest {
   }
 
   @Test
-  void passesOnInitialElectionMessageWhenPeerClosesWithoutAuthenticating() {
+  void forwardsInitialElectionMessageOfUnauthenticatedPeerThatDisconnectsWhenSaslIsOptional() {
     EmbeddedChannel optional = newServerChannel(false);
     optional.writeInbound(bytes(HELLO));
     optional.finish();
@@ -129,18 +129,18 @@ class QuorumAuthHandlerTest {
   }
 
   @Test
-  void clientReleasesDataReceivedBeforeAuthenticationStarts() {
+  void clientFailsAndReleasesBufferWhenDataArrivesBeforeAuthentication() {
     ByteBuf early = bytes("0102");
     assertThrows(SaslException.class, () -> newClientChannel("secret").writeInbound(early));
     assertEquals(0, early.refCnt());
   }
 
   @Test
-  void clientReleasesInvalidAuthPacket() {
+  void clientReleasesBufferOfInvalidAuthPacket() {
     String magic = "%016x".formatted(QuorumAuthPacket.MAGIC);
     assertReleasedOnFailure(JuteException.class, "0000000000000000" + "00000000" + "00000000");
     assertReleasedOnFailure(JuteException.class, magic + "00000000" + "7fffffff");
-    // SUCCESS with a token that is not a DIGEST-MD5 challenge
+    // A quorum auth packet with status SUCCESS, whose token is not a valid DIGEST-MD5 challenge.
     assertReleasedOnFailure(SaslException.class, magic + "00000001" + "00000001" + "3d");
   }
 

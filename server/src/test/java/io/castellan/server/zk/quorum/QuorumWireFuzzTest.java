@@ -124,10 +124,10 @@ class QuorumWireFuzzTest implements FuzzTarget {
   }
 
   /**
-   * Returns whether the packet may contain text that changes in a round trip, judging by the first
-   * UTF-8 byte of a surrogate or replacement character. As in Apache ZooKeeper, Jute corrupts
-   * characters outside the Basic Multilingual Plane, and invalid UTF-8 becomes longer when it is
-   * re-encoded.
+   * Returns whether the packet may contain text that changes when it is decoded and encoded again.
+   * As in Apache ZooKeeper, Jute corrupts characters outside the Basic Multilingual Plane, and
+   * invalid UTF-8 becomes longer when it is re-encoded. The check looks for the first UTF-8 byte of
+   * a surrogate or of the replacement character.
    */
   private static boolean mayHaveLossyText(ByteBuf packet) {
     return packet.bytesBefore((byte) 0xed) >= 0 || packet.bytesBefore((byte) 0xef) >= 0;
@@ -153,7 +153,10 @@ class QuorumWireFuzzTest implements FuzzTarget {
         && close.pathsToDelete().stream().anyMatch(path -> path.length() < 2);
   }
 
-  /** Decodes and encodes a packet; null if it is incomplete or cannot be compared. */
+  /**
+   * Decodes a packet and encodes it again. Returns null if the packet is incomplete, or if its
+   * encoding is not expected to match the original bytes.
+   */
   private static @Nullable ByteBuf reencode(Kind kind, ByteBuf in) {
     ByteBuf out = Unpooled.buffer();
     JuteWriter writer = new JuteWriter(out);

@@ -106,7 +106,7 @@ class ZabConnectionTest {
    * learner keep accepting pings for a long time.
    */
   @Test
-  void writtenPingsDoNotCountAsProgress() {
+  void sendingPingsToLearnerDoesNotCountAsSyncProgress() {
     sendFollowerInfo();
     connection.onNewLeaderSent();
     ByteBuf ping = Unpooled.buffer();

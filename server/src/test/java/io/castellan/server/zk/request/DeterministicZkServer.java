@@ -138,14 +138,14 @@ final class DeterministicZkServer {
   /** Runs the ensemble lane's queued and due tasks without letting the log fsync. */
   void runEnsembleLane() {
     while (lane.runOnce() > 0) {
-      // The loop condition runs the tasks until the lane is idle.
+      // The body is empty, because runOnce() in the loop condition runs the tasks.
     }
   }
 
   /** Runs all lanes, including fsyncs, until they are idle. */
   void runUntilIdle() {
     while (step()) {
-      // The loop condition runs the tasks until all lanes are idle.
+      // The body is empty, because step() in the loop condition runs the tasks.
     }
   }
 

@@ -65,7 +65,10 @@ import java.util.function.Consumer;
 class ZkClientProtocolFuzzTest implements FuzzTarget {
   private static final ZkRequestHandlerRegistry REQUESTS = new ZkRequestHandlerRegistry();
 
-  /** Decoders that no request handler uses. The broker's ZooKeeper client uses most of them. */
+  /**
+   * The Jute decoders to fuzz in addition to those of the request handlers. Most of them decode
+   * responses for the broker's ZooKeeper client.
+   */
   private static final List<Consumer<JuteReader>> OTHER_DECODERS =
       List.of(
           Connect.Request::read,

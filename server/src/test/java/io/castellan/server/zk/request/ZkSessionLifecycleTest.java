@@ -54,7 +54,7 @@ class ZkSessionLifecycleTest {
   }
 
   @Test
-  void longServerPauseExpiresOnlySessionsThatStayIdle() {
+  void sessionSurvivesLongServerPauseIfClientPingsAfterwards() {
     var active = openSession();
     var idle = openSession();
     server.clock.advanceMs(TimeUnit.HOURS.toMillis(3));

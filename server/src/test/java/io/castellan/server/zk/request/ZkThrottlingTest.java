@@ -52,7 +52,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void emptyBucketRaisesDropProbability() {
+  void emptyTokenBucketRaisesProbabilityOfDroppingConnections() {
     ZkConnectionThrottle throttle = connectionThrottle(1, 0, 0.5, 1, 1);
     assertTrue(throttle.tryAdmit(NEW_GLOBAL_SESSION, 0));
     assertFalse(throttle.tryAdmit(NEW_GLOBAL_SESSION, 1));
@@ -184,7 +184,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void throttledCloseSessionDeletesEphemeralWhoseCreateIsNotYetApplied() {
+  void closeSessionDeletesEphemeralZnodeWhoseCreateIsStillInFlight() {
     DeterministicZkServer server =
         serverWithRequestThrottle(new ZooThrottle.Requests(2, true, true, false, 0));
     var other = openSession(server);
@@ -192,8 +192,8 @@ class ZkThrottlingTest {
     write(other, 1);
     leaving.send(1, OpCode.CREATE, new Create.Request("/e", null, Acl.OPEN, 1)::write);
     leaving.send(2, OpCode.CLOSE_SESSION, nothing -> {});
-    // The response to the other client's write lets the throttle dispatch closeSession before the
-    // create is applied.
+    // When the other client's write completes, the request throttle has room for closeSession and
+    // dispatches it before this client's create has been applied.
     server.runUntilIdle();
     assertTrue(leaving.closed);
     assertNull(server.ensemble.tree().image().find("/e"));

@@ -176,7 +176,7 @@ class ApacheZkFileFormatTest {
   }
 
   @Test
-  void readsSnapshotsWithoutTrailersOfNewerReleases() throws Exception {
+  void readsSnapshotsThatLackDigestOrLastZxidTrailer() throws Exception {
     RecordingSnapshotAndTxnVisitor sink = apacheSnapshot();
     for (ZkSnapshotConfig form :
         List.of(

@@ -18,8 +18,9 @@ class CorruptZkSnapshotTest {
   @TempDir Path directory;
 
   /**
-   * The four blocks have a negative compressed length, a huge compressed length, a huge
-   * uncompressed length and a negative uncompressed length.
+   * Each test case is a corrupt Snappy block. In order, the blocks declare a negative compressed
+   * length, a huge compressed length, a huge uncompressed length and a negative uncompressed
+   * length.
    */
   @ParameterizedTest
   @ValueSource(strings = {"8000000000", "7f00000000", "00000005f0ffffff07", "00000005ffffffff0f"})

@@ -34,7 +34,7 @@ class LostZkDataFilesTest {
   @TempDir Path directory;
 
   @Test
-  void remembersDeletedLogAtEndOfEpochAfterRestart() throws IOException {
+  void refusesDiffSyncAcrossDeletedTxnLogEvenAfterRestart() throws IOException {
     ZnodeTree tree = new ZnodeTree(SampleZkTxns.RULES);
     try (ZkDataDirectories directories = open(tree)) {
       writeLog(directories, EPOCH_1 + 1);
@@ -53,7 +53,7 @@ class LostZkDataFilesTest {
   }
 
   @Test
-  void recreatesDeletedDirectoryOnlyOnOriginalVolume() throws IOException {
+  void recreatesDeletedLogDirectoryOnlyIfItsOriginalVolumeIsMounted() throws IOException {
     ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     AtomicInteger device = new AtomicInteger(1);
     UnmountedDataDirDetector volumes = new UnmountedDataDirDetector(layout, path -> device.get());

@@ -55,7 +55,7 @@ class PreallocatedTxnLogTest {
    * preallocated log file.
    */
   @Test
-  void preallocatedFileSurvivesRecoveryOfRunningServer() {
+  void recoveryBetweenLogRollsDoesNotBreakAppendToPreallocatedLog() {
     try (TxnLog log = log()) {
       log.append(TxnLogFixtures.create(1));
       log.roll();
@@ -79,7 +79,7 @@ class PreallocatedTxnLogTest {
   }
 
   @Test
-  void appendDoesNotWaitForPreallocation() {
+  void appendDoesNotWaitForBackgroundPreallocationOfNextLog() {
     try (TxnLog log = log()) {
       for (int zxid = 1; zxid <= 3; zxid++) {
         log.append(TxnLogFixtures.create(zxid));

@@ -40,7 +40,7 @@ class TxnLogDiffSyncSourceTest {
    * That marker must not be sent to the learner.
    */
   @Test
-  void readsTransactionsAcrossLogFilesAndEpochsWithoutTornWriteMarkers() {
+  void readsRequestedZxidRangeAcrossLogFilesAndEpochs() {
     TxnLogFixtures.write(layout, 1, 300);
     TxnLogFixtures.write(layout, 301, 400);
     TxnLogFixtures.write(layout, EPOCH_2 + 1, EPOCH_2 + 50);

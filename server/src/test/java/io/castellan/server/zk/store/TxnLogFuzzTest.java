@@ -67,8 +67,9 @@ class TxnLogFuzzTest implements FuzzTarget {
       if (length < 0 || length > log.capacity() - at - TxnLogFormat.OVERHEAD_BYTES) {
         return;
       }
-      // Recompute the checksum only if the upper half of its 8-byte field is 0. An Adler-32 has
-      // only 32 bits, so a mutation in the upper half remains as a bad checksum.
+      // Recompute the checksum only if the upper 4 bytes of its 8-byte field are 0, as they are for
+      // any Adler-32. A fuzzer mutation of those bytes is left in place, so that bad checksums are
+      // tested too.
       if (length > 0 && log.getInt(at) == 0) {
         log.setLong(at, TxnLogFormat.checksum(log.slice(at + TxnLogFormat.PREFIX_BYTES, length)));
       }

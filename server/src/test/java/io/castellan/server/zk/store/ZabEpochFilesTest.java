@@ -67,7 +67,7 @@ class ZabEpochFilesTest {
   }
 
   @Test
-  void advancesCurrentEpochToLastLoggedEpochIfAcceptedEpochCoversIt() throws IOException {
+  void raisesCurrentEpochToEpochOfLastZxidIfNotAboveAcceptedEpoch() throws IOException {
     write("currentEpoch", "5");
     write("acceptedEpoch", "9");
     assertEquals(

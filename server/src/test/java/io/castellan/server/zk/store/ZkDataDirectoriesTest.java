@@ -53,7 +53,7 @@ class ZkDataDirectoriesTest {
   }
 
   @Test
-  void omitsDisabledSnapshotTrailers() throws IOException {
+  void snapshotOmitsDigestAndLastZxidWhenTheyAreDisabled() throws IOException {
     assertEquals(
         ZkSnapshotFormat.ZXID_TAIL_BYTES,
         snapshotBytes("a", Map.of())

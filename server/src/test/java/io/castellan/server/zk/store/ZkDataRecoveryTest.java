@@ -73,8 +73,8 @@ class ZkDataRecoveryTest {
     for (int size = 0; size < original.length; size++) {
       Files.write(newest, Arrays.copyOf(original, size));
       Path used = recover(new RecordingSnapshotAndTxnVisitor()).snapshot();
-      // A snapshot that is cut exactly after its first or second checksum only lacks optional
-      // trailers, so it is valid in the format of an older release.
+      // A snapshot truncated exactly after its first or second checksum is still valid. It lacks
+      // only the optional digest or last zxid, like a snapshot from an older release.
       boolean olderForm =
           size == original.length - ZkSnapshotFormat.ZXID_TAIL_BYTES
               || size
@@ -246,7 +246,7 @@ class ZkDataRecoveryTest {
   }
 
   @Test
-  void acceptsTornTailWhenNextLogContinuesWithoutGap() throws IOException {
+  void recoversFromTruncatedLogIfNextLogFileLeavesNoZxidGap() throws IOException {
     snapshot(0);
     TxnLogFixtures.write(layout, 1, 3);
     byte[] original = Files.readAllBytes(layout.log(1));

@@ -82,7 +82,7 @@ class ZkDynamicConfigFileWriterTest {
   }
 
   @Test
-  void keepsProposedConfigUntilItIsActivated() {
+  void proposedConfigIsStoredBesideActiveConfigUntilActivation() {
     files.activate(FIRST, true, true);
     files.writeProposed(SECOND);
 

@@ -77,7 +77,10 @@ class ZkSnapshotFuzzTest implements FuzzTarget {
     return true;
   }
 
-  /** Recomputes the checksum at each position where the format allows one. */
+  /**
+   * Recomputes the checksums of a mutated snapshot, trying each position at which the snapshot
+   * format can have one.
+   */
   private static void repairChecksums(byte[] content) {
     int digest = ZkSnapshotFormat.DIGEST_TAIL_BYTES;
     int zxid = ZkSnapshotFormat.ZXID_TAIL_BYTES;

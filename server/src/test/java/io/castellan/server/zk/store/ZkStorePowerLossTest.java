@@ -40,8 +40,8 @@ class ZkStorePowerLossTest {
   @TempDir Path scratch;
 
   /**
-   * For each point in the simulated disk's history of changes, the last zxid that had been
-   * acknowledged by then.
+   * Maps each position in the simulated disk's journal of operations to the last zxid that had been
+   * acknowledged at that position.
    */
   private final TreeMap<Integer, Long> acknowledged = new TreeMap<>();
 
@@ -73,11 +73,11 @@ class ZkStorePowerLossTest {
   }
 
   /**
-   * A restarted server builds on data that the killed process never fsynced, so recovery must make
-   * that data durable.
+   * Recovery may read transactions that the killed process wrote but never fsynced. It must fsync
+   * them, because the restarted server logs new transactions that depend on them.
    */
   @Test
-  void dataRecoveredAfterKillSurvivesLaterPowerLoss() throws IOException {
+  void unfsyncedTransactionsRecoveredAfterProcessKillSurviveLaterPowerLoss() throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
     ZkDataDirLayout layout = runWorkload(disk, 0, new Random(7), 5);
     TxnLog unsynced = open(layout);

@@ -16,7 +16,10 @@ import org.apache.zookeeper.server.PurgeTxnLog;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the purge tool with Apache ZooKeeper's on directories with the same file names. */
+/**
+ * Runs the purge tool and Apache ZooKeeper's PurgeTxnLog on identical directories, and compares the
+ * results.
+ */
 class PurgeTxnLogToolTest {
   @TempDir Path directory;
 
@@ -103,7 +106,10 @@ class PurgeTxnLogToolTest {
     }
   }
 
-  /** Returns the set of "Removing" lines without their timestamps. */
+  /**
+   * Returns the lines of the purge tool's output that report a removed file, without their
+   * timestamps.
+   */
   private static Set<String> lines(String output, Path top) {
     return output
         .lines()

@@ -69,7 +69,8 @@ class SnapshotFormatterToolTest {
             () -> new SnapshotFormatter().run(snapshot.toString(), false, true));
     apache = apache.substring(apache.indexOf("[1,0"));
     CapturedToolOutput castellan = run(0, "-json", snapshot.toString());
-    // Apache ZooKeeper lists children in hash set order, which also affects their inode numbers.
+    // Ignore the order of the znodes and the "ino" numbers in the JSON, because both depend on the
+    // hash set order in which Apache ZooKeeper lists children.
     Pattern volatileFields = Pattern.compile("\"(ino|timestamp)\":\\d+");
     assertEquals(
         new TreeSet<>(List.of(volatileFields.matcher(apache).replaceAll("").split("[\\[\\]{},]+"))),
@@ -124,7 +125,10 @@ class SnapshotFormatterToolTest {
     return output.substring(0, output.indexOf('\n'));
   }
 
-  /** Returns the node blocks and session lines as a set, because their order is undefined. */
+  /**
+   * Splits the tool's output into one element per znode and one per session. Returns a set, because
+   * the order of the output is undefined.
+   */
   private static Set<String> blocks(String output) {
     TreeSet<String> blocks = new TreeSet<>();
     for (String block : output.substring(output.indexOf('\n') + 1).split("----\n", -1)) {

@@ -75,8 +75,8 @@ class SnapshotSummaryAndComparerTest {
   }
 
   /**
-   * Returns each node's block of totals as a set, because Apache ZooKeeper lists siblings in hash
-   * set order.
+   * Splits the summary tool's output into one element per znode. Returns a set, because Apache
+   * ZooKeeper lists siblings in hash set order.
    */
   private static Set<String> blocks(String output) {
     return new TreeSet<>(Arrays.asList(output.strip().split("\n(?=-* /)", -1)));

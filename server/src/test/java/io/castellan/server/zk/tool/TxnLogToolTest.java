@@ -249,8 +249,8 @@ class TxnLogToolTest {
   }
 
   /**
-   * Returns the first position outside the range at which the files differ, or -1 if there is none
-   * within the shorter file.
+   * Returns the first position at which the two files differ, ignoring positions from {@code from}
+   * up to {@code until}. Returns -1 if they match up to the end of the shorter file.
    */
   private static int mismatch(Path first, Path second, int from, int until) throws IOException {
     byte[] a = Files.readAllBytes(first);

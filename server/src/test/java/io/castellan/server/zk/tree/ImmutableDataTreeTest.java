@@ -22,7 +22,7 @@ class ImmutableDataTreeTest {
   }
 
   @Test
-  void editsDoNotChangeOriginalImage() {
+  void editsDoNotModifyOriginalTree() {
     ImmutableDataTree before = with(ImmutableDataTree.empty(DataTreeOptions.DEFAULT), "/a", "/a/b");
     DataTreeEditor editor = new DataTreeEditor(before);
     editor.setData("/a/b", new byte[1], 1, 9, 9);
@@ -130,7 +130,7 @@ class ImmutableDataTreeTest {
   }
 
   @Test
-  void listsFewChildrenInSameOrderAsApacheZooKeeperHashSet() {
+  void shortChildListHasSameOrderAsInApacheZooKeeper() {
     ZnodeChildren children = ZnodeChildren.NONE;
     Set<String> hashSet = new HashSet<>(8);
     for (int i = 0; i < 60; i++) {

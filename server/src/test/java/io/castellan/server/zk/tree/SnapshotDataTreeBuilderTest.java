@@ -34,7 +34,7 @@ class SnapshotDataTreeBuilderTest {
   }
 
   @RepeatedTest(20)
-  void acceptsAnyOrderWithParentsBeforeChildren(RepetitionInfo info) {
+  void acceptsZnodesInAnyOrderIfParentsPrecedeChildren(RepetitionInfo info) {
     long seed = info.getCurrentRepetition();
     Random random = new Random(seed);
     ImmutableDataTree expected = randomTree(random);

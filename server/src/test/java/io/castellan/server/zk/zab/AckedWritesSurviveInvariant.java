@@ -15,7 +15,10 @@ final class AckedWritesSurviveInvariant {
     writes.put(path, zxid);
   }
 
-  /** Checks the tree of a new leader or of a server that has caught up with one. */
+  /**
+   * Checks that a server's tree contains every acknowledged write. Called for a new leader and for
+   * a server that has caught up with its leader.
+   */
   void check(long server, ZnodeTree tree) {
     writes.forEach(
         (path, zxid) ->

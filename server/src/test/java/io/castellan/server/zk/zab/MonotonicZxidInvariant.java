@@ -20,7 +20,10 @@ final class MonotonicZxidInvariant {
             "server " + server + " applied zxid " + Zxid.hex(zxid) + " after " + Zxid.hex(before));
   }
 
-  /** Resets a server's last zxid after a restart, TRUNC or SNAP. */
+  /**
+   * Sets the last zxid that this invariant remembers for a server, because a restart, TRUNC or SNAP
+   * may legitimately move that zxid backwards.
+   */
   void resetTo(long server, long lastZxid) {
     last.put(server, lastZxid);
   }

@@ -34,7 +34,7 @@ class ReconfigSimulationTest {
 
   /** Checks that the simulation can detect a config durability bug. */
   @Test
-  void detectsConfigWrittenWithoutFsync() {
+  void simulationDetectsInjectedBugThatSkipsConfigFsync() {
     AssertionError found = null;
     for (long seed = 1; seed <= 20L * SEEDS && found == null; seed++) {
       try {

@@ -38,8 +38,8 @@ final class SimulatedEnsemble {
   final SimulatedNetwork<Object> links;
 
   /**
-   * The size of the committed log. It is small, so that lagging learners soon need a sync from the
-   * transaction log or a snapshot.
+   * The capacity of the in-memory cache of committed transactions. It is small, so that lagging
+   * learners soon need a sync from the transaction log or a snapshot.
    */
   final int commitLogCount;
 

@@ -18,9 +18,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The sessions of a simulated server, backed by the real tracker, and the clients that wait for its
- * responses. A session whose ID is a server ID never expires; the servers use these sessions for
- * their own writes.
+ * Tracks the sessions of a simulated server with the production session tracker, and remembers
+ * which clients are waiting for a response. Each server makes its own writes in a session whose ID
+ * equals its server ID, and those sessions never expire.
  */
 final class SimulatedSessionTracker implements LeaderSessionTracker {
   private static final long MAX_SERVER_ID = 99;

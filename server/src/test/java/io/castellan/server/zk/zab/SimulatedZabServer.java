@@ -89,7 +89,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return host.id();
   }
 
-  /** Returns the disk. The server keeps exchanging messages however slow the disk is. */
+  /**
+   * Returns this server's simulated disk. Slow disk operations do not keep the server from
+   * exchanging messages.
+   */
   SimulatedDisk<?> disk() {
     return disk;
   }
@@ -104,8 +107,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   /**
-   * Returns whether the server has served without interruption since the given serving period
-   * began.
+   * Returns whether the server is serving and has not stopped serving since {@link
+   * #servingPeriod()} returned the given value.
    */
   boolean isServingSince(long since) {
     return isServing() && servingPeriod == since;
@@ -474,8 +477,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       host.after(0, () -> execute(role.onFsynced(txn.zxid())));
     }
     if (!serving && cluster.injectedBug == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
-      // simulate the SKIPS_HISTORY_FSYNC bug: the synced history is not fsynced until the next
-      // client write
+      // Injected bug: the transactions received during the sync are not fsynced until the next
+      // client write.
       return;
     }
     fsync();
@@ -530,7 +533,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     recover(txn -> {});
   }
 
-  /** Truncates later transactions, saves the leader's snapshot, and discards the divergent log. */
+  /**
+   * Installs the leader's snapshot: truncates the transactions after the snapshot's zxid, saves the
+   * snapshot, and then discards the rest of the log, which may have diverged.
+   */
   private void install(ZkSnapshotState image) {
     needsFullSync = false;
     cluster.checker.onTruncated(id(), image.zxid());

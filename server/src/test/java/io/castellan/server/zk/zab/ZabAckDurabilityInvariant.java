@@ -13,7 +13,7 @@ import java.util.Map;
 final class ZabAckDurabilityInvariant {
   private final Map<Long, AckedState> ackedByServer = new HashMap<>();
 
-  /** The last zxid of each epoch's initial history. */
+  /** For each epoch, the last zxid of the history with which its leader started. */
   private final Map<Long, Long> initialZxidByEpoch = new HashMap<>();
 
   /** The state that one server has acknowledged as durable. */
@@ -23,9 +23,9 @@ final class ZabAckDurabilityInvariant {
     long zxid;
 
     /**
-     * The zxid to which a later leader truncated the current epoch's history. That leader has every
-     * committed transaction, so a crash before the new currentEpoch is written leaves a shorter
-     * history but loses nothing.
+     * The zxid to which the leader of a later epoch truncated this server's log. If the server
+     * crashes before it writes the new currentEpoch, its log may end at this zxid although it
+     * acknowledged more. That is allowed, because the later leader has every committed transaction.
      */
     long truncatedZxid = Long.MAX_VALUE;
   }
@@ -35,7 +35,7 @@ final class ZabAckDurabilityInvariant {
   }
 
   /**
-   * Records what a sent message claims to be durable.
+   * Records the state that a server claims to have on disk by sending this message.
    *
    * @param historyZxid the last zxid of the history that a NEWLEADER or its ACK refers to
    */
@@ -44,8 +44,9 @@ final class ZabAckDurabilityInvariant {
     if (message instanceof ZabMessage.NewLeader newLeader) {
       acked.truncatedZxid = Long.MAX_VALUE;
       if (Zxid.epoch(historyZxid) < newLeader.epoch()) {
-        // Record the epoch's initial history. If the history already has transactions of this
-        // epoch, the NEWLEADER is for a learner that joined later and is not recorded.
+        // Record the last zxid of the history with which this epoch started. A NEWLEADER for a
+        // learner that joins later is skipped, because by then the history includes transactions of
+        // this epoch.
         initialZxidByEpoch.putIfAbsent(newLeader.epoch(), historyZxid);
       }
     } else if (message instanceof ZabMessage.AckEpoch) {

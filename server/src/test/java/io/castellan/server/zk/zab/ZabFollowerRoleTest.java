@@ -67,7 +67,7 @@ class ZabFollowerRoleTest {
    * that omits one.
    */
   @Test
-  void acksProposalsCommittedBeforeLocalFsync() {
+  void acksProposalAfterFsyncEvenIfItsCommitArrivedFirst() {
     receive(
         new ZabMessage.LeaderInfo(1),
         new ZabMessage.Diff(0),
@@ -88,8 +88,8 @@ class ZabFollowerRoleTest {
   }
 
   /**
-   * An Apache ZooKeeper leader keeps applying transactions after it has queued a learner's
-   * proposals.
+   * An Apache ZooKeeper leader keeps applying transactions after it has queued proposals for a
+   * learner, so the snapshot that it then sends may already contain some of those proposals.
    */
   @Test
   void skipsProposalsAlreadyContainedInSnapshot() {
@@ -134,7 +134,7 @@ class ZabFollowerRoleTest {
 
   /** The config sent with NEWLEADER turns this follower into an observer. */
   @Test
-  void leavesRoleWithoutServingWhenConfigMakesItAnObserver() {
+  void followerStopsWithoutServingWhenNewLeaderConfigMakesItAnObserver() {
     QuorumConfigState quorumConfig = new QuorumConfigState(MEMBERS, MEMBERS, true);
     ZabFollowerRole learner =
         new ZabFollowerRole(

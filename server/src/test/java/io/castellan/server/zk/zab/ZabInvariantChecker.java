@@ -26,7 +26,7 @@ final class ZabInvariantChecker {
   /** The number of syncs that read from the transaction log. */
   int txnLogSyncs;
 
-  /** The number of observer connections to a follower. */
+  /** The number of times that an observer connected to a follower acting as observer master. */
   int observerMasterConnections;
 
   /** The versions of the configs that any server activated. */

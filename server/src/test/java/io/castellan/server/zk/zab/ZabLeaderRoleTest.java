@@ -150,12 +150,12 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * The leader cannot sync a learner while it has unapplied commits that are missing from the
-   * in-memory committed log. Dropping the learner is harmless, because the leader soon applies them
-   * and the learner reconnects.
+   * The leader cannot sync a learner if some committed transactions are neither applied to its tree
+   * nor in its in-memory committed log. Disconnecting the learner is harmless, because the learner
+   * reconnects and the leader soon applies those transactions.
    */
   @Test
-  void dropsLearnerWhenUnappliedCommitsAreNotInCommittedLog() {
+  void disconnectsLearnerIfTransactionsNeededForSyncAreNeitherAppliedNorCached() {
     committedLog = new CommittedProposalCache(0);
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
@@ -167,8 +167,9 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * A follower's client may write as soon as the follower has applied its createSession, so the
-   * leader must not delay applying that commit.
+   * The leader must apply a commit that precedes a reconfig without waiting for the config write.
+   * If that commit is a createSession, the session's client may send a write as soon as its
+   * follower has applied it.
    */
   @Test
   void appliesEarlierCommitsBeforePersistingNewConfig() {
@@ -191,11 +192,12 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * A voter that accepted a later epoch during a partition could never follow in the current one.
+   * A voter whose acceptedEpoch rose above the leader's epoch during a network partition can never
+   * follow that leader. The leader must step down so that a new election lets the voter rejoin.
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void stepsDownForLookingVoterWithHigherAcceptedEpoch(boolean wasLooking) {
+  void stepsDownWhenVoterInLookingStateReportsHigherAcceptedEpoch(boolean wasLooking) {
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
     leader.setElectionView(id -> 0, (id, sinceMs) -> wasLooking && id == 1);

@@ -11,12 +11,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DuplicateServerIdDetector {
   /**
-   * The window for detecting a return to the previous host, and the minimum interval between
-   * reports.
+   * A server ID is reported as a duplicate if its connections switch to another host and back
+   * within this time. This is also the minimum interval between reports.
    */
   static final int WINDOW_MS = 60_000;
 
-  /** Bounds the memory that unknown server IDs can consume. */
+  /**
+   * The maximum number of tracked server IDs. It keeps peers with arbitrary server IDs from
+   * exhausting memory.
+   */
   private static final int MAX_ENTRIES = 256;
 
   private final Map<Long, HostHistory> byServer = new HashMap<>();

@@ -160,8 +160,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   /**
-   * Drops the last notification for a disconnected server outside the config, to bound the memory
-   * that unknown server IDs can consume.
+   * Forgets the last notification sent to a server that is neither connected nor in the config, so
+   * that peers with arbitrary server IDs cannot exhaust memory.
    */
   private void forgetUnknownServer(long id) {
     if (!addresses.isMember(id) && !connections.containsKey(id)) {
@@ -387,8 +387,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
     }
 
     /**
-     * Reconnects at once to detect a dead peer, with a backoff in case the peer keeps closing the
-     * connection.
+     * Reconnects to a peer immediately, to find out quickly whether it is down. Attempts are
+     * rate-limited in case the peer keeps closing the connection.
      */
     private void reconnect(long peer) {
       long nowMs = nowMs();

@@ -169,8 +169,8 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext context) {
-    // Setting this flag keeps the timeout for the peer's initial message from firing after this
-    // handler is removed.
+    // Mark the peer's initial message as received, so that the timeout for that message does
+    // nothing after this handler is removed.
     helloReceived = true;
   }
 

@@ -6,12 +6,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects a server with a higher ID that accepts this server's election connections but never
- * connects back. It is connecting elsewhere, because its {@code server.N} line for this server is
- * wrong or another server has the same ID. Without a report, this server would stay LOOKING with no
- * explanation. Owned by the ensemble lane.
+ * connects back. Such a peer connects to the wrong host, because its {@code server.N} line for this
+ * server is wrong or another server uses this server's ID. Without a log message, this server would
+ * stay LOOKING with no explanation. Owned by the ensemble lane.
  */
 final class OneWayElectionConnectionDetector {
-  /** How long a server may take to connect back. */
+  /**
+   * How long a server with a higher ID may take to connect back to this server's election port
+   * before an error is logged.
+   */
   static final int TIMEOUT_MS = 10_000;
 
   /** The minimum interval between reports about the same server. */
@@ -19,7 +22,10 @@ final class OneWayElectionConnectionDetector {
 
   private final long serverId;
 
-  /** When the next report about each server is due. */
+  /**
+   * For each server that has not connected back, the time at which the next error about it is
+   * logged.
+   */
   private final Map<Long, Long> dueMs = new HashMap<>();
 
   OneWayElectionConnectionDetector(long serverId) {
@@ -27,9 +33,10 @@ final class OneWayElectionConnectionDetector {
   }
 
   /**
-   * Records that a server accepted a connection and should connect back.
+   * Records that a server with a higher ID accepted this server's election connection, and is now
+   * expected to connect back.
    *
-   * @return an error message to log, or null
+   * @return an error message to log if that connection is overdue, otherwise null
    */
   @Nullable String onConnectBackRequested(long to, long nowMs) {
     Long due = dueMs.putIfAbsent(to, nowMs + TIMEOUT_MS);

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * loops.
  */
 public final class QuorumElectionAddresses {
-  /** Bounds the memory that unknown server IDs can consume. */
+  /**
+   * The maximum number of remembered servers that are not in the config. It keeps peers with
+   * arbitrary server IDs from exhausting memory.
+   */
   private static final int MAX_UNKNOWN_SERVERS = 64;
 
   private final long serverId;

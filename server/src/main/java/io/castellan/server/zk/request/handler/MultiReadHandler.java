@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> {
   private static final Logger log = LoggerFactory.getLogger(MultiReadHandler.class);
 
-  /** Size of a result's header plus its error code or length field. */
+  /** The size in bytes of one multiRead result's header plus its error code or length field. */
   private static final int RESULT_BYTES = 13;
 
   @Override
@@ -96,7 +96,7 @@ final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> 
         : new Lookup(op, null, KeeperError.NO_AUTH);
   }
 
-  /** One operation with its znode, or with an error and no znode. */
+  /** The outcome of looking up one operation of a multiRead: either the znode or an error. */
   private record Lookup(MultiReadOp op, @Nullable Znode node, KeeperError error) {
     long bytes(IdentityHashMap<Znode, Long> childListBytes) {
       if (node == null) {

@@ -27,7 +27,10 @@ final class SetWatchesHandler implements ZkReadRequestHandler<SetWatchesHandler.
     PERSISTENT_RECURSIVE
   }
 
-  /** The paths of one vector, or null for a null vector. */
+  /**
+   * One of the path lists in a setWatches request, such as the data watches. The paths are null if
+   * the client sent a null list.
+   */
   record Watches(Vector vector, @Nullable List<String> paths) {}
 
   /** A decoded setWatches or setWatches2 request. */

@@ -15,8 +15,8 @@ final class ZkReadHandlerUtils {
   private ZkReadHandlerUtils() {}
 
   /**
-   * Applies the function to the znode if it exists and is readable, and otherwise returns the
-   * error.
+   * Builds the response by calling {@code onFound} with the znode. Returns an error response
+   * instead if the path is null, the znode does not exist or the client may not read it.
    */
   static ZkResponseBody readZnode(
       ZkServerConnectionState client, String path, Function<Znode, ZkResponseBody> onFound) {

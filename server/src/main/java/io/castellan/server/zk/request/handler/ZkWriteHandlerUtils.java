@@ -7,7 +7,7 @@ import io.castellan.server.zk.txn.PreparedZkTxn;
 final class ZkWriteHandlerUtils {
   private ZkWriteHandlerUtils() {}
 
-  /** Returns the only change made by a write that is not a multi. */
+  /** Returns the single znode change that a write made. The write must not be a multi. */
   static ZnodeChange singleChange(PreparedZkTxn prepared) {
     return prepared.result().changes().get(0);
   }

@@ -37,9 +37,9 @@ public final class FastLeaderElection {
   private final Set<Long> unreachable = new HashSet<>();
 
   /**
-   * Reachable servers that are voters in a proposed config but have not seen that config, and so do
-   * not vote. They will follow any leader and their ACKs will count, so the election does not wait
-   * for their votes.
+   * Reachable servers that do not vote, because they are voters only in a proposed config that they
+   * have not seen yet. The election does not wait for them: they will follow whichever leader is
+   * elected, and their ACKs will then count.
    */
   private final Set<Long> nonVoting = new HashSet<>();
 
@@ -54,7 +54,10 @@ public final class FastLeaderElection {
   private PeerState state = PeerState.LOOKING;
   private Vote vote = Vote.NONE;
 
-  /** Whether the leader was chosen by this round's votes and is not yet established. */
+  /**
+   * Whether a leader has been elected by the votes of this round but has not yet established its
+   * new epoch.
+   */
   private boolean awaitingEstablishment;
 
   private long round;

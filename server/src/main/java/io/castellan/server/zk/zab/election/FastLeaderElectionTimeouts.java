@@ -9,7 +9,7 @@ package io.castellan.server.zk.zab.election;
  * @param maxResendMs the upper bound of the resend interval
  */
 public record FastLeaderElectionTimeouts(long finalizeWaitMs, long minResendMs, long maxResendMs) {
-  /** Apache ZooKeeper's defaults. */
+  /** The default election timeouts of Apache ZooKeeper. */
   public static final FastLeaderElectionTimeouts DEFAULT =
       new FastLeaderElectionTimeouts(200, 200, 60_000);
 }

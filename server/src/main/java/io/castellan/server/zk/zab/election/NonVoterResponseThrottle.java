@@ -14,19 +14,25 @@ import java.util.Map;
  */
 final class NonVoterResponseThrottle {
   /**
-   * The minimum interval between identical responses, which is shorter than any server's resend
-   * interval.
+   * The minimum interval between identical election responses to one non-voter. It is shorter than
+   * the interval at which any server resends its vote.
    */
   private static final long REPEAT_AFTER_MS = 50;
 
-  /** Bounds the memory that unknown server IDs can consume. */
+  /**
+   * The maximum number of servers whose last response is remembered. It keeps peers with arbitrary
+   * server IDs from exhausting memory.
+   */
   private static final int MAX_ENTRIES = 256;
 
   private final Map<Long, SentResponse> lastResponses = new HashMap<>();
 
   private record SentResponse(ElectionMessage message, long atMs) {}
 
-  /** Returns whether the response may be sent now, and if so records it as sent. */
+  /**
+   * Returns whether the election response to a non-voter may be sent now, and if so records it as
+   * sent. An identical response to the same server is rate-limited.
+   */
   boolean tryAcquire(OutboundElectionNotification notification, long nowMs) {
     SentResponse last = lastResponses.get(notification.to());
     if (last != null

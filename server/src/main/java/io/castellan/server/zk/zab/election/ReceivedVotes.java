@@ -33,8 +33,9 @@ final class ReceivedVotes {
   }
 
   /**
-   * Returns the servers that agree with a notification, using the comparison for the sender's
-   * state.
+   * Returns the servers whose votes match the notification. If either vote is from a LOOKING
+   * server, the whole vote and the round must match. Otherwise only the leader and the epoch are
+   * compared.
    */
   Set<Long> agreeing(ElectionMessage message) {
     return agreeing(toReceivedVote(message));
@@ -63,7 +64,8 @@ final class ReceivedVotes {
     if (a.vote.leader() != b.vote.leader()) {
       return false;
     }
-    // ZOOKEEPER-1805: a 3.4 server reports the epoch from before its leader was established.
+    // Ignore the epochs if exactly one of the two servers runs ZooKeeper 3.4, because such a server
+    // keeps reporting the epoch from before the election (ZOOKEEPER-1805).
     boolean exactlyOneIs34 = (a.version > 0) != (b.version > 0);
     return exactlyOneIs34 || a.vote.peerEpoch() == b.vote.peerEpoch();
   }

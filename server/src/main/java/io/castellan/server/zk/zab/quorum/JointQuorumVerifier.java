@@ -42,17 +42,18 @@ public final class JointQuorumVerifier {
   }
 
   /**
-   * Returns whether the server may be elected. A server that votes only in the proposed config
-   * cannot vote for itself, because the other servers could never agree on it.
+   * Returns whether the server may be elected, which requires it to be a voter in the active
+   * config. A server that is a voter only in the proposed config must not vote for itself, because
+   * the other servers could never agree on that vote.
    */
   public boolean mayLead(long serverId) {
     return verifiers.get(0).voters().contains(serverId);
   }
 
   /**
-   * Returns the server's highest weight in either config, or 0 if it may not be elected. A server
-   * that gains weight only in the proposed config may have the most recent log of the transactions
-   * committed under that config.
+   * Returns the higher of the server's weights in the active and the proposed config, or 0 if the
+   * server may not be elected. The proposed config counts because a server that has weight only
+   * there may be the only one with every transaction committed under that config.
    */
   public long weight(long serverId) {
     return mayLead(serverId)
@@ -61,16 +62,20 @@ public final class JointQuorumVerifier {
   }
 
   /**
-   * Returns whether the servers are a quorum of the active config. This suffices to join an
-   * established leader: had the proposed config been committed, a quorum of the active config would
-   * know it and would have elected no leader without it. Otherwise the only server that saw a
-   * proposed config would wait forever for the others to vote under it.
+   * Returns whether the servers form a quorum of the active config, ignoring any proposed config.
+   * That is enough to join an established leader. If the proposed config had been committed, a
+   * quorum of the active config would know it, and would have used it to elect that leader.
+   * Requiring both quorums would leave a server waiting forever if it was the only one to see the
+   * proposal.
    */
   public boolean isCurrentQuorum(Set<Long> serverIds) {
     return verifiers.get(0).isQuorum(serverIds);
   }
 
-  /** Returns whether the servers are a quorum of every config. */
+  /**
+   * Returns whether the servers form a quorum of the active config and, during a reconfig, also of
+   * the proposed config.
+   */
   public boolean isQuorum(Set<Long> serverIds) {
     for (ZabQuorumVerifier verifier : verifiers) {
       if (!verifier.isQuorum(serverIds)) {

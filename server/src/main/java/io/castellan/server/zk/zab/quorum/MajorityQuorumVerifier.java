@@ -7,7 +7,6 @@ import java.util.Set;
  * quorum.
  */
 public record MajorityQuorumVerifier(Set<Long> voters) implements ZabQuorumVerifier {
-  /** Copies the voter set. */
   public MajorityQuorumVerifier {
     voters = Set.copyOf(voters);
   }

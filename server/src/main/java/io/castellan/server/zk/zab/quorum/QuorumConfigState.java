@@ -70,7 +70,8 @@ public final class QuorumConfigState {
   }
 
   /**
-   * Replaces a config proposed by an earlier leader with the new leader's last config.
+   * Replaces the proposed config, which may be left over from an earlier leader, with the latest
+   * config that the new leader sent.
    *
    * @return whether the state changed
    */

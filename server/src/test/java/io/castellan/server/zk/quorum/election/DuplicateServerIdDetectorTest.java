@@ -24,7 +24,7 @@ class DuplicateServerIdDetectorTest {
   }
 
   @Test
-  void ignoresServerThatReconnectsOrMoves() {
+  void doesNotReportDuplicateIdWhenServerReconnectsOrChangesAddress() {
     for (String host : new String[] {"a", "a", "b", "b", "c"}) {
       assertNull(duplicateIdDetector.onConnected(2, host, 0));
     }

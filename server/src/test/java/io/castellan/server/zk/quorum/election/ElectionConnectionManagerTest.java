@@ -49,8 +49,8 @@ class ElectionConnectionManagerTest {
   }
 
   /**
-   * The vote is processed after the event loops have shut down. An exception in that lane task
-   * would stop the process.
+   * A vote that arrived just before shutdown is processed after the event loops have stopped.
+   * Processing it must not throw, because an exception on a lane stops the process.
    */
   @Test
   void processesVoteReceivedJustBeforeShutdown() throws IOException {

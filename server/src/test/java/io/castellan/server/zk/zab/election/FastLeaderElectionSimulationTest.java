@@ -60,7 +60,7 @@ class FastLeaderElectionSimulationTest {
    * seed.
    */
   @Test
-  void detectsVoteWithForgedZxid() {
+  void simulationInvariantFailsWhenVoteWithForgedZxidIsInjected() {
     AssertionError found =
         assertThrows(
             AssertionError.class,
@@ -80,7 +80,7 @@ class FastLeaderElectionSimulationTest {
   }
 
   @Test
-  void electsServerTwoWhenThreeServersStartInOrder() {
+  void electsSecondServerWhenThreeServersStartOneAfterAnother() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       SimulatedElectionCluster cluster = new SimulatedElectionCluster(seed, majority(3), 0);
       for (int id = 1; id <= 3; id++) {
@@ -170,7 +170,7 @@ class FastLeaderElectionSimulationTest {
   }
 
   @Test
-  void avoidsEndlessNotificationExchangeWithServerMissingFromConfig() {
+  void doesNotExchangeVotesForeverWithServerThatIsNotInConfig() {
     ZkElectionCandidateState threeVoterState =
         new ZkElectionCandidateState(majority(3), 0, 0, false, "");
     ZkElectionCandidateState fourVoterState =

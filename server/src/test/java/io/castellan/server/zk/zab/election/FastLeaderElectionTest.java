@@ -49,7 +49,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void joinsExistingLeaderWhenOnlyThisServerSawProposedConfig() {
+  void joinsExistingLeaderWithQuorumOfActiveConfigDespitePendingReconfig() {
     JointQuorumVerifier joint = JointQuorumVerifier.between(majorityOf(3), majorityOf(5));
     FastLeaderElection election =
         new FastLeaderElection(1, candidateState(joint), FastLeaderElectionTimeouts.DEFAULT);
@@ -91,7 +91,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void abandonsLeadershipWhenVotersSwitchBeforeEpochIsEstablished() {
+  void electedLeaderGivesUpIfItLosesVotesBeforeEstablishingEpoch() {
     FastLeaderElection election = looking(2, 3);
     election.onMessage(1, vote(2, 1), NOW_MS);
     election.onUnreachable(3, NOW_MS);
@@ -133,7 +133,8 @@ class FastLeaderElectionTest {
   void ignoresEpochWhenComparingVotesFromZooKeeper34() {
     FastLeaderElection election = looking(1, 3);
     ElectionMessage from34Server =
-        // a 3.4 server reports the epoch from before the leader was established
+        // After the election, a ZooKeeper 3.4 server keeps reporting the old epoch instead of the
+        // new leader's epoch.
         new ElectionMessage(PeerState.FOLLOWING, 3, 9, 3, 6, 0, null);
     assertNull(election.onMessage(2, from34Server, NOW_MS).result());
     assertEquals(
@@ -144,7 +145,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void sendsResultWithEstablishedEpochToLateServers() {
+  void tellsLateVoterTheElectedLeaderAndItsEstablishedEpoch() {
     FastLeaderElection election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     election.onTimer(NOW_MS + 200);

@@ -51,7 +51,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   /** A learner's heartbeat. */
   record Ping() implements Message {}
 
-  /** An established leader's response, with its epoch and last zxid. */
+  /** An established leader's response to a heartbeat, with its epoch and last zxid. */
   record PingResponse(long epoch, long zxid) implements Message {}
 
   SimulatedElectionPeer(

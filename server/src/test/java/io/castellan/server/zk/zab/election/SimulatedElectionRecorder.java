@@ -19,7 +19,7 @@ final class SimulatedElectionRecorder {
   private final Map<RoundLeader, Set<Long>> supporters = new HashMap<>();
   int resultCount;
 
-  /** A proposed leader in one round. */
+  /** A map key that consists of an election round and a server that was voted for in that round. */
   private record RoundLeader(long round, long leader) {}
 
   void onElectionStarted(int server, ZkElectionCandidateState candidateState) {

@@ -68,8 +68,8 @@ class ZabQuorumVerifierTest {
         }
       }
       boolean quorum = castellan.isQuorum(set);
-      // Apache ZooKeeper's verifier would count an unknown server, but its callers never pass one
-      // in
+      // Remove the server that is not in the config, because Apache ZooKeeper's verifier would
+      // count it and relies on its callers to filter it out.
       set.remove((long) UNKNOWN_SERVER);
       assertEquals(apache.containsQuorum(set), quorum, "seed " + seed + " " + set);
       if (quorum) {
