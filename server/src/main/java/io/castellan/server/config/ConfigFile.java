@@ -94,15 +94,16 @@ final class ConfigFile {
   }
 
   /**
-   * Returns the values as Apache's servers read them; empty if they cannot read the file at all.
+   * Returns the values as Apache Kafka or Apache ZooKeeper would parse them, or an empty map if
+   * they could not parse the file at all.
    */
   Map<String, String> literal() {
     return literal;
   }
 
   /**
-   * Applies a command-line override to both the leniently parsed values and the values as Apache's
-   * servers read them.
+   * Applies a command-line override to both parsed versions of the file: the lenient one and the
+   * strict one that matches Apache Kafka.
    */
   void override(String key, String value) {
     values.put(key, value);
@@ -112,8 +113,8 @@ final class ConfigFile {
   }
 
   /**
-   * Replaces a key's leniently parsed value with the value that Apache's servers read, or unsets
-   * the key if they do not see it.
+   * Replaces a key's leniently parsed value with the value that Apache Kafka or Apache ZooKeeper
+   * would parse. Unsets the key if they would not recognize its line.
    */
   void useLiteral(String key) {
     usesLiteralValue = true;
@@ -159,9 +160,9 @@ final class ConfigFile {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      // If a line is being used as Apache's servers read it, ask the operator to read the other
-      // warnings before correcting it. The correction could point the server away from its existing
-      // data.
+      // If the server uses any value as Apache Kafka or Apache ZooKeeper would parse it, tell the
+      // operator to read the other warnings before correcting the line. The correction could point
+      // the server away from its existing data.
       boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
           ConfigFileCharsetDecoder.differenceWarning(path, product, differences)
@@ -229,9 +230,9 @@ final class ConfigFile {
   }
 
   /**
-   * Checks a config entry that names a file. If the file exists only under the name that Apache's
-   * servers would read (for example, including a trailing comment), that name is used. Data
-   * directories are handled separately.
+   * Checks a config entry that names a file. If the file exists only under the name that Apache
+   * Kafka or Apache ZooKeeper would parse (for example, including a trailing comment), that name is
+   * used. Data directories are handled separately.
    */
   private void checkPath(Entry entry) {
     String key = entry.key();

@@ -40,9 +40,10 @@ public final class ConfigFileCharsetDecoder {
    */
   public record Line(String text, Charset charset) {
     /**
-     * Returns part of this line as it would be decoded with the given charset. This keeps a
-     * password's value the same as in a program that assumes that charset. Text from a UTF-16 file
-     * is returned unchanged, because such a program cannot read the file at all.
+     * Returns part of this line as it would be decoded with the given charset. This gives a
+     * password the same value as in a program that reads the file with that charset, such as Apache
+     * Kafka. Text from a UTF-16 file is returned unchanged, because such a program cannot read the
+     * file at all.
      */
     public String readAs(Charset assumed, String part) {
       return isUtf16(charset) ? part : new String(part.getBytes(charset), assumed);
@@ -116,8 +117,8 @@ public final class ConfigFileCharsetDecoder {
   }
 
   /**
-   * Returns "UTF-16 text" or "byte order mark" if the file uses one of these, which Apache's
-   * servers cannot read. Otherwise returns null.
+   * Returns "UTF-16 text" or "byte order mark" if the file uses one of these, neither of which
+   * Apache Kafka and Apache ZooKeeper support. Otherwise returns null.
    */
   public @Nullable String unsupportedEncoding() {
     if (isUtf16(charset)) {
@@ -175,8 +176,9 @@ public final class ConfigFileCharsetDecoder {
       edited.forEach(line -> text.append(line.text()).append('\n'));
       return text.toString().getBytes(charset);
     }
-    // A byte order mark makes Apache's servers misread the key on the first line. Keep the mark
-    // only if the original first line is still first, so that it never affects a different key.
+    // A byte order mark makes Apache Kafka and Apache ZooKeeper misread the key on the first line.
+    // Keep the mark only if the edit left the first line in place, so that it never corrupts a
+    // different key.
     boolean marked = byteOrderMark && !lines.isEmpty() && edited.indexOf(lines.get(0)) == 0;
     StringBuilder text = new StringBuilder(marked ? "\u00ef\u00bb\u00bf" : "");
     edited.forEach(line -> text.append(line.readAs(ISO_8859_1, line.text())).append('\n'));
@@ -190,8 +192,9 @@ public final class ConfigFileCharsetDecoder {
     if (!isValid(line, UTF_8)) {
       return charset;
     }
-    // Some GBK text is also valid UTF-8 made of two-byte characters. Chinese text in UTF-8 has
-    // three bytes per character, so in a GBK file such a line is read as GBK.
+    // A GBK line can also happen to be valid UTF-8, but it then decodes to two-byte characters,
+    // whereas Chinese text in UTF-8 has three bytes per character. So in a GBK file, read a line as
+    // GBK if it has no three-byte UTF-8 character.
     boolean twoByte = new String(line, UTF_8).chars().allMatch(c -> c < 0x800);
     return twoByte && charset.name().equals(GBK) && isValid(line, charset) ? charset : UTF_8;
   }

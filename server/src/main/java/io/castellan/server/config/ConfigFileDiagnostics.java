@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lines the line number of each key
  * @param warnings complete log lines, each starting with its file name
- * @param literalChroot the chroot that Apache Kafka would read if it differs from the intended one,
- *     otherwise null
+ * @param literalChroot the {@code zookeeper.connect} chroot as Apache Kafka would parse it, or null
+ *     if lenient parsing gives the same chroot
  */
 record ConfigFileDiagnostics(
     Map<String, Integer> lines, List<String> warnings, @Nullable String literalChroot) {

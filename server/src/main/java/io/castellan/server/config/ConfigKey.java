@@ -29,7 +29,7 @@ public record ConfigKey(
     return type == ValueType.PASSWORD;
   }
 
-  /** Returns whether the key can only be changed in the file. */
+  /** Returns whether the key is read-only, that is, cannot be updated dynamically. */
   public boolean isReadOnly() {
     return scope == KeyScope.READ_ONLY;
   }

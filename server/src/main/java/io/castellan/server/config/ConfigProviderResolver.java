@@ -257,8 +257,8 @@ public final class ConfigProviderResolver {
   }
 
   /**
-   * Reads a small regular file. Any client that may alter configs chooses the path, so it could be
-   * a log segment, a pipe or /dev/zero.
+   * Reads a file, rejecting it unless it is a small regular file. Any client that may alter configs
+   * can choose the path, so it could name a log segment, a pipe or /dev/zero.
    */
   private static String read(Path file) throws IOException {
     BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);

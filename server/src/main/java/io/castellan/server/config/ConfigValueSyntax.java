@@ -23,7 +23,8 @@ enum ConfigValueSyntax {
   PATH_LIST,
   /**
    * A name that must match what other programs see, such as {@code broker.rack}. Comments and
-   * quotes are stripped, but the bytes are decoded as ISO-8859-1, as in Apache's servers.
+   * quotes are stripped, but the bytes are decoded as ISO-8859-1, as in Apache Kafka and Apache
+   * ZooKeeper.
    */
   LABEL,
   /**
@@ -51,7 +52,10 @@ enum ConfigValueSyntax {
   private static final Set<String> PATH_KEYS =
       Set.of("dataDir", "dataLogDir", "dynamicConfigFile", "oraclePath", "metadata.log.dir");
 
-  /** Authorizer and client keys that are not in the broker's key table. */
+  /**
+   * Authorizer and client config keys that have plain values but are not among the broker's config
+   * definitions.
+   */
   private static final Set<String> OTHER_PLAIN_KEYS =
       Set.of("allow.everyone.if.no.acl.found", "security.protocol", "sasl.mechanism");
 
@@ -121,14 +125,18 @@ enum ConfigValueSyntax {
     return rest.split("\\s#", 2)[0].contains("=") ? FREE_TEXT : this;
   }
 
-  /** Returns whether the value is taken exactly as Apache's servers take it. */
+  /**
+   * Returns whether values of this syntax are parsed exactly as Apache Kafka and Apache ZooKeeper
+   * parse them, without stripping quotes or trailing comments.
+   */
   boolean isVerbatim() {
     return this == FREE_TEXT || this == SECRET;
   }
 
   /**
    * Returns whether the value is a name, such as a rack or a principal, that must match what other
-   * programs see. Such a value is decoded with the same charset as in Apache's servers.
+   * programs see. Such a value is decoded with the same charset as in Apache Kafka and Apache
+   * ZooKeeper.
    */
   boolean isName() {
     return this == LABEL || this == PRINCIPALS;

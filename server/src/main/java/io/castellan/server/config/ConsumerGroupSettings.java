@@ -29,7 +29,8 @@ public record ConsumerGroupSettings(
   static ConsumerGroupSettings of(Settings settings) {
     GroupConfigBounds.checkInherited("consumer.", settings);
     return new ConsumerGroupSettings(
-        // Apache Kafka 3.9 disables the protocol by default. Castellan enables it, as 4.x does.
+        // Apache Kafka 3.9 disables the KIP-848 consumer rebalance protocol by default. Castellan
+        // enables it, as Kafka 4.x does.
         !settings.isSet(PROTOCOLS) || settings.getList(PROTOCOLS).contains("consumer"),
         settings.getInt("group.consumer.max.size"),
         settings.getInt("group.consumer.regex.refresh.interval.ms"),

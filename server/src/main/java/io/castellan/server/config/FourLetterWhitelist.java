@@ -37,7 +37,8 @@ public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> wo
       }
     }
     if (settings.getBoolean("readonlymode.enabled")) {
-      // Read-only mode needs isro, which clients send to find a writable server.
+      // In read-only mode, always allow the "isro" four-letter word, which clients send to find a
+      // writable server.
       words.add("isro");
     }
     return words.contains("*")

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Resolves and validates per-group config overrides against the bounds that the broker sets. */
 public final class GroupConfig {
-  /** The key prefix of each group type. */
+  /** The config key prefixes of consumer, share and streams groups. */
   private static final List<String> GROUP_TYPE_PREFIXES =
       List.of("consumer.", "share.", "streams.");
 

@@ -37,8 +37,8 @@ record GroupConfigBounds(String minKey, int min, String maxKey, int max) {
   }
 
   /**
-   * Returns whether a key has bounds, which is true of the integer keys that groups inherit from
-   * the broker.
+   * Returns whether a group config key has a broker-configured minimum and maximum. This is the
+   * case for every integer key whose default comes from the broker config.
    */
   static boolean appliesTo(ConfigKey key) {
     return key.type() == ValueType.INT && !key.inherits().isEmpty();
@@ -49,7 +49,8 @@ record GroupConfigBounds(String minKey, int min, String maxKey, int max) {
   }
 
   /**
-   * Validates the broker values that groups of one type inherit.
+   * Checks that the broker-level defaults for one group type lie within their configured minimum
+   * and maximum.
    *
    * @param groupTypePrefix the prefix of that type's keys, such as {@code consumer.}
    * @throws ConfigException naming the broker keys that conflict

@@ -1,11 +1,11 @@
 package io.castellan.server.config;
 
 /**
- * The effect of an Apache config key in Castellan: either it is supported, or this gives the reason
- * why it has no effect.
+ * Classifies an Apache Kafka or Apache ZooKeeper config key: one constant means that Castellan
+ * supports the key, and each of the others is a reason why the key has no effect.
  */
 public enum KeyEffect {
-  /** The key works as it does in Apache's server. */
+  /** The key has the same effect as in Apache Kafka or Apache ZooKeeper. */
   OBEYED("obeyed"),
   /**
    * The key sets a thread pool or queue size. It has no effect, because Castellan derives these
@@ -25,7 +25,8 @@ public enum KeyEffect {
    */
   UNSAFE("the oracle is not supported, because both servers could continue alone and lose writes"),
   /**
-   * The key controls behavior that is optional in Apache's server and always enabled in Castellan.
+   * The key has no effect: it toggles a feature that is optional in Apache Kafka or Apache
+   * ZooKeeper but always enabled in Castellan.
    */
   ALWAYS("this behavior is always enabled"),
   /**
@@ -102,9 +103,9 @@ public enum KeyEffect {
           + " listener.name.<listener>.ssl.client.auth"),
   /** The key configures the ZooKeeper client library and has no effect on a server. */
   CLIENT("it is a client setting"),
-  /** The key tunes internals that only Apache's server has. */
+  /** The key tunes internals of Apache Kafka or Apache ZooKeeper that Castellan does not have. */
   STOCK_INTERNALS("it tunes internals that only Apache's server has"),
-  /** The key is obsolete: Apache's server no longer reads it either. */
+  /** The key is obsolete: Apache Kafka or Apache ZooKeeper no longer reads it either. */
   IGNORED_BY_STOCK("Apache's server no longer reads it either");
 
   private final String reason;

@@ -29,7 +29,8 @@ public record KeyReport(
       String listener = Settings.listenerOf(name);
       ConfigKey key = settings.table().find(plain);
       if (isOutsideTable(name)) {
-        continue; // Not an unknown key: the authorizer or a config provider reads it.
+        // Do not report this key as unknown, because the authorizer or a config provider reads it.
+        continue;
       }
       if (key == null) {
         unknown.add(settings.diagnostics().unknownKey(name, suggestion(name)));
@@ -96,8 +97,8 @@ public record KeyReport(
   }
 
   /**
-   * Returns one log line per reason, such as {@code no effect: a, b (tiered storage is not
-   * supported)}.
+   * Returns the log lines about config keys without effect, one line per reason, such as {@code no
+   * effect: a, b (tiered storage is not supported)}.
    */
   public List<String> withoutEffectLines() {
     List<String> lines = new ArrayList<>();

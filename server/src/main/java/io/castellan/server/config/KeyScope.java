@@ -2,7 +2,7 @@ package io.castellan.server.config;
 
 /** Whether and at which level a key can be updated dynamically. */
 public enum KeyScope {
-  /** Can only be changed in the file, with a restart. */
+  /** The key is read-only: changing it requires editing the config file and restarting. */
   READ_ONLY,
   /** Can be updated per broker. */
   PER_BROKER,

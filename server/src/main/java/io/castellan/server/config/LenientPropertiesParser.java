@@ -165,8 +165,9 @@ final class LenientPropertiesParser {
       skipBlanks();
       toHalfWidthAndRecord(text.charAt(position++));
     }
-    // A no-break space after the "=" may be the first character of a password. For a password or
-    // other verbatim value, skip it only if the key is also followed by non-ASCII whitespace.
+    // A no-break space after the "=" could be the first character of a password or other verbatim
+    // value, so it is normally kept. It is skipped as padding only if there is also non-ASCII
+    // whitespace right after the key.
     boolean nonAsciiAfterKey = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
     if (!syntax.isVerbatim() || (nonAsciiAfterKey && isBlank(text.charAt(keyEnd)))) {
       skipBlanks();
@@ -241,7 +242,8 @@ final class LenientPropertiesParser {
 
   /**
    * Trims trailing whitespace from a value. Plain ASCII whitespace at the end of the line is kept,
-   * as Apache's servers keep it, and is trimmed later when the value is converted to its type.
+   * as in Apache Kafka and Apache ZooKeeper, and is trimmed later when the value is converted to
+   * its type.
    */
   private void trimEnd(StringBuilder value, boolean beforeComment) {
     int end = value.length();
@@ -298,8 +300,8 @@ final class LenientPropertiesParser {
   }
 
   private String asApacheReads(String part) {
-    // Apache's servers decode the file as ISO-8859-1, which changes the text only if the entry has
-    // a non-ASCII line.
+    // Apache Kafka and Apache ZooKeeper decode the file as ISO-8859-1, which gives different text
+    // only if the entry contains non-ASCII characters.
     for (int i = firstLine; i < firstLine + lineEnds.size(); i++) {
       Line line = lines.get(i);
       if (!isAscii(line.text())) {

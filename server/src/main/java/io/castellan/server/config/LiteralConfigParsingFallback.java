@@ -17,14 +17,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a config value is used as the operator intended it or literally, as Apache's
- * servers read it, so that an existing installation keeps its data directories, broker id and
- * chroot.
+ * Chooses between two readings of a config value, so that an existing installation keeps its data
+ * directories, broker id and chroot. The intended value comes from Castellan's lenient parser, and
+ * the literal value is what Apache Kafka or Apache ZooKeeper would parse.
  *
- * <p>Apache's servers read a config file literally: a trailing comment becomes part of a directory
- * name, and a key after a byte order mark is not set. If the literal value already points to data,
- * it stays in effect with a warning. The disk is not examined when the literal and the intended
- * value agree.
+ * <p>In the literal reading, a trailing comment becomes part of a directory name, and a key after a
+ * byte order mark is not set. If the literal value already points to data, it stays in effect with
+ * a warning. The disk is not examined when the two values agree.
  */
 final class LiteralConfigParsingFallback {
   private static final String DATA_DIR = "dataDir";
@@ -85,8 +84,8 @@ final class LiteralConfigParsingFallback {
     Map<String, String> literal = resolved(file.literal());
     String key = intended.containsKey(LOG_DIRS) ? LOG_DIRS : LOG_DIR;
     List<Path> dirs = paths(logDirs(intended));
-    // If Apache Kafka would not see zookeeper.connect in this file, it can never have started with
-    // the file. Any data in the default log directory then belongs to another broker.
+    // If Apache Kafka's parser would not find zookeeper.connect in this file, Apache Kafka has
+    // never started with it. Any data in the default log directory then belongs to another broker.
     boolean couldStart = literal.containsKey(CONNECT);
     boolean inUse = false;
     for (String name : logDirs(literal)) {
@@ -112,8 +111,8 @@ final class LiteralConfigParsingFallback {
   }
 
   /**
-   * Returns the chroot that Apache Kafka would read if it differs from the intended one, otherwise
-   * null.
+   * Returns the {@code zookeeper.connect} chroot as Apache Kafka would parse it, or null if lenient
+   * parsing gives the same chroot or Apache Kafka could not use it.
    */
   static @Nullable String literalChroot(ConfigFile file) {
     String literal = file.literal().get(CONNECT);
@@ -131,9 +130,10 @@ final class LiteralConfigParsingFallback {
 
   /**
    * Returns whether Apache Kafka could connect to ZooKeeper with this {@code zookeeper.connect}
-   * value. An invalid port prevents it from starting, whereas it skips a host that does not
-   * resolve. If it could not connect, as with {@code zk:2181 # not /kafka}, no broker ever used the
-   * value's chroot, and any cluster under that chroot is a different one.
+   * value. An invalid port prevents Apache Kafka from starting, whereas a host that does not
+   * resolve is skipped. For example, it cannot connect with {@code zk:2181 # not /kafka}. No broker
+   * can then have used the chroot {@code /kafka} through this value, so any data there belongs to
+   * another cluster.
    */
   private static boolean hasUsableServer(String connect) {
     boolean usable = false;
@@ -167,8 +167,8 @@ final class LiteralConfigParsingFallback {
       return;
     }
     if (literal != null && !literal.equals("-1") && !literal.equals(stored)) {
-      // The broker id in meta.properties matches neither the intended id nor the id that Apache
-      // Kafka would read. Startup reports the mismatch later.
+      // The broker id in meta.properties differs from the configured id, under both Castellan's
+      // lenient parsing and Apache Kafka's strict parsing. Startup reports the mismatch later.
       return;
     }
     String key = file.values().containsKey(BROKER_ID) ? BROKER_ID : NODE_ID;
@@ -249,9 +249,9 @@ final class LiteralConfigParsingFallback {
   }
 
   /**
-   * Fails if a data directory's name, as Apache's servers read it, has non-ASCII characters that
-   * the current locale cannot encode and a directory of that name may exist. Starting without that
-   * directory could hide its data.
+   * Fails startup if the locale cannot encode a data directory's name and such a directory may
+   * exist, because starting without it could hide its data. The name checked is the one that Apache
+   * Kafka or Apache ZooKeeper would read from the config file.
    */
   private static void rejectIfUnencodable(ConfigFile file, String key, String literal) {
     try {
@@ -275,8 +275,8 @@ final class LiteralConfigParsingFallback {
 
   /**
    * Returns the directory name under which Apache ZooKeeper actually stored its files. In an ASCII
-   * locale, {@code java.io.File} writes each non-ASCII character of a name as {@code ?}. That
-   * variant is returned if it holds ZooKeeper files and the given name does not.
+   * locale, {@code java.io.File} writes each non-ASCII character of a name as {@code ?}. The name
+   * with question marks is returned if only that directory holds ZooKeeper files.
    */
   private static String nameOnDisk(String literal) {
     String ascii = new String(literal.getBytes(US_ASCII), US_ASCII);

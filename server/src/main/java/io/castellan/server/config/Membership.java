@@ -152,7 +152,7 @@ public record Membership(
     }
   }
 
-  /** Returns a copy with another version. */
+  /** Returns a copy of this membership with the given config version. */
   public Membership at(long newVersion) {
     return new Membership(newVersion, servers, groups, weights);
   }

@@ -8,27 +8,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores a proposed ensemble config in {@code dataDir} when it cannot be written next to zoo.cfg,
- * for example in a container's read-only config directory. Otherwise a member would acknowledge a
- * proposal that it forgets on restart.
+ * for example in a container's read-only config directory. Without this file, a member would
+ * acknowledge a proposal and then forget it on restart.
  *
- * <p>The file is valid only while the config files still have the membership that they had when it
- * was written, so a manual edit, for example after losing a quorum, takes precedence.
+ * <p>The file is ignored if the membership in the config files has changed since it was written. A
+ * manual edit, for example after losing a quorum, therefore takes precedence.
  */
 public final class ProposedEnsembleConfigFile {
   private static final String HEADER_PREFIX = "# beside ";
 
   private ProposedEnsembleConfigFile() {}
 
-  /** Returns the path of the file. */
+  /** Returns the path of the file in {@code dataDir} that holds the proposed ensemble config. */
   public static Path path(Path dataDir) {
     return dataDir.resolve("ensemble.next");
   }
 
   /**
-   * Returns the text of the fallback file for a proposed ensemble config.
+   * Returns the contents of the file that stores a proposed ensemble config in {@code dataDir}.
    *
-   * @param inFile the membership in the regular config files, which a restart would use without the
-   *     fallback file
+   * @param inFile the membership currently in the regular config files
    */
   public static String text(Membership inFile, Membership next) {
     return header(inFile) + "\n" + next.fileText(true);
@@ -39,8 +38,8 @@ public final class ProposedEnsembleConfigFile {
   }
 
   /**
-   * Returns the newer of the proposed ensemble configs in the fallback file and in {@code
-   * zoo.cfg.dynamic.next}, or null if there is none.
+   * Returns the newest proposed ensemble config, or null if there is none. A proposal can be stored
+   * in {@code zoo.cfg.dynamic.next} or, if that file could not be written, in {@code dataDir}.
    */
   static @Nullable Membership latestProposal(ZkDynamicConfigFile.Contents contents, Path dataDir) {
     Membership fallback = read(path(dataDir), contents.membership());

@@ -84,9 +84,10 @@ public record SocketLimits(
 
   /**
    * Returns a socket buffer or backlog size if the operator set it, otherwise -1 for the OS
-   * default. Apache Kafka's default 100 KiB buffers cost a fast consumer many more system calls
-   * than OS auto-tuning does. Its default backlog of 50 overflows when many clients connect at
-   * once, as after a restart, and the dropped clients retry only after a second.
+   * default. Apache Kafka's defaults are not used, for two reasons. With its 100 KiB buffers, a
+   * fast consumer needs many more system calls than with OS auto-tuning. Its backlog of 50
+   * overflows when many clients connect at once, as after a restart, and the dropped clients retry
+   * only after a second.
    */
   private static int configuredOrOsDefault(Settings settings, String key) {
     return settings.isSet(key) ? settings.getInt(key) : -1;

@@ -9,8 +9,8 @@ import java.util.Properties;
 import java.util.TreeMap;
 
 /**
- * Parses Java properties syntax exactly as Apache's servers do. This is for machine-written text;
- * {@link ConfigFile} reads files that operators write.
+ * Parses Java properties syntax exactly as Apache Kafka and Apache ZooKeeper do. This is for
+ * machine-written text; {@link ConfigFile} reads files that operators write.
  */
 final class StrictPropertiesParser {
   private StrictPropertiesParser() {}

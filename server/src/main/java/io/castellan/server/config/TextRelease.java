@@ -25,7 +25,8 @@ public enum TextRelease {
   private final String releaseLine;
   private final String version;
 
-  @SuppressWarnings("ImmutableEnumChecker") // Set.of returns an immutable set.
+  // Suppressing the warning is safe, because the field always holds an immutable set from Set.of.
+  @SuppressWarnings("ImmutableEnumChecker")
   private final Set<String> unknownWords;
 
   TextRelease(String releaseLine, String version, Set<String> unknownWords) {

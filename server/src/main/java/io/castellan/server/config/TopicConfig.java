@@ -137,9 +137,9 @@ public record TopicConfig(
   }
 
   /**
-   * Returns the limit on how far a timestamp may be in the past or future. The before and after
-   * keys override the older {@code message.timestamp.difference.max.ms}, unless they are unlimited
-   * (KIP-937).
+   * Returns the limit on how far a timestamp may be in the past or future. {@code
+   * message.timestamp.before.max.ms} and {@code message.timestamp.after.max.ms} override the older
+   * {@code message.timestamp.difference.max.ms}, unless they are set to unlimited (KIP-937).
    */
   private static long timestampLimit(Settings topic, String name) {
     long limit = topic.getLong(name);

@@ -39,7 +39,7 @@ final class UnsupportedSaslConfigCheck {
   private UnsupportedSaslConfigCheck() {}
 
   /**
-   * Checks one mechanism that a listener enables.
+   * Rejects unsupported SASL config for one mechanism that a listener enables.
    *
    * @throws ConfigException naming the key and the remedy
    */

@@ -9,12 +9,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges zoo.cfg and the system properties under the key names of {@code zoo.keys}.
+ * Merges zoo.cfg and the system properties into one map, keyed by the names in the {@code zoo.keys}
+ * resource.
  *
  * <p>Apache ZooKeeper turns an unknown line {@code K=v} of zoo.cfg into the system property {@code
  * zookeeper.K}, overriding the command line. The file therefore wins, and {@code snapCount} in the
- * file equals {@code -Dzookeeper.snapCount}. The few properties without the prefix are read from
- * the command line only and have no effect in the file.
+ * file is equivalent to {@code -Dzookeeper.snapCount}. The few system properties without the {@code
+ * zookeeper.} prefix are read from the command line only and have no effect in the file.
  */
 final class ZooCfgSystemPropertyMerger {
   private static final String PREFIX = "zookeeper.";
@@ -48,12 +49,12 @@ final class ZooCfgSystemPropertyMerger {
     systemProperties.forEach((name, value) -> addProperty(name, value.trim()));
   }
 
-  /** Returns the values by their names in the key table. */
+  /** Returns the merged zoo.cfg and system property values, by canonical config key name. */
   Map<String, String> values() {
     return values;
   }
 
-  /** Returns the startup warnings about the keys. */
+  /** Returns the startup warnings, including those about unknown keys and keys without effect. */
   KeyReport report(List<String> warnings) {
     return new KeyReport(withoutEffect, unknown, warnings);
   }

@@ -8,7 +8,8 @@ public final class ZooCfgValueReader {
   private ZooCfgValueReader() {}
 
   /**
-   * Returns a value, or an empty string if it is not set. The other keys need not be valid.
+   * Returns one value from a zoo.cfg, or an empty string if it is not set. The rest of the file
+   * need not be a valid config.
    *
    * @param key a key, a prefix followed by {@code *} to match any key with that prefix, or {@code
    *     myid}

@@ -20,9 +20,9 @@ public record ZooLimits(
     int maxRecordExtraBytes,
     int sessionlessTimeoutMs,
     ZooThrottle throttle) {
-  // A transaction can be larger than its request (ZOOKEEPER-1513). By default Apache ZooKeeper
-  // allows it to be larger by jute.maxbuffer bytes. This constant is the smallest allowance,
-  // whatever the config says.
+  // A transaction log record can be larger than the request that caused it (ZOOKEEPER-1513). The
+  // allowed excess defaults to jute.maxbuffer bytes, as in Apache ZooKeeper. A configured excess
+  // below this constant is raised to it.
   private static final int MIN_EXTRA_BYTES = 1024;
 
   static ZooLimits of(Settings settings) {

@@ -150,9 +150,10 @@ public record ZooTls(
   }
 
   /**
-   * Chooses the hostname verification rules. Apache ZooKeeper uses the JDK's in FIPS mode and its
-   * own otherwise. FIPS mode is on by default in 3.9 and off in 3.8, so if the key is not set, a
-   * certificate that either release accepts is valid.
+   * Chooses the hostname verification rules. Apache ZooKeeper uses the JDK's rules in FIPS mode and
+   * its own rules otherwise. FIPS mode is on by default in 3.9 and off in 3.8. If {@code
+   * zookeeper.fips-mode} is not set, Castellan therefore accepts any certificate that either
+   * release accepts.
    *
    * @param fipsMode the value of {@code zookeeper.fips-mode}, or null if it is not set
    */

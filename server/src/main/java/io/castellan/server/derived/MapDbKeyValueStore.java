@@ -55,7 +55,8 @@ final class MapDbKeyValueStore implements RebuildableKeyValueStore {
       throw new UnreadableException("the last commit did not complete");
     }
     if (isNew) {
-      // A marker without a store file is left over from a deleted store.
+      // The store file does not exist, so any commit marker file is left over from a deleted store
+      // and must be removed.
       DurableFileOps.delete(commitMarker);
     }
     try {

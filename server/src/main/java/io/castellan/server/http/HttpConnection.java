@@ -53,8 +53,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final String STRICT_TRANSPORT = "max-age=86400; includeSubDomains";
 
   /**
-   * The number of bytes decoded at a time while no request body is being read. It is too small to
-   * hold 128 pipelined requests, which is the HTTP codec's limit.
+   * The number of bytes passed to the HTTP codec at a time, except while a request body is being
+   * read. The codec allows at most 128 pipelined requests, and a chunk this small cannot contain
+   * that many.
    */
   private static final int HEAD_CHUNK_BYTES = 512;
 
@@ -173,7 +174,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void onContent(HttpContent content) {
     HttpBodyConsumer consumer = body;
     if (consumer == null) {
-      content.release(); // This is the empty last chunk of a request that has no body.
+      // Discard the empty last chunk that the HTTP codec emits for a request without a body.
+      content.release();
       return;
     }
     boolean last = content instanceof LastHttpContent;

@@ -67,7 +67,8 @@ public final class HttpListener implements AutoCloseable {
                 HttpConnection connection = new HttpConnection(channel, requestHandler);
                 channel
                     .pipeline()
-                    // Progress in writing a long response also counts as activity.
+                    // The idle timeout does not close a connection while a long response is still
+                    // being written to it.
                     .addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
                 connection.backpressure().install(tls != null);
                 channel

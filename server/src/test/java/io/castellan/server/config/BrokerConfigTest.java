@@ -89,12 +89,12 @@ class BrokerConfigTest {
   }
 
   @Test
-  void onlySupportedBrokerPropertiesAffectParsedConfig() {
+  void changingBrokerPropertyChangesParsedConfigOnlyIfPropertyIsSupported() {
     Map<String, String> base = new TreeMap<>(MINIMAL);
     base.put("zookeeper.connection.timeout.ms", "5");
     // The other password.encoder keys apply only if a secret is set.
     base.put("password.encoder.secret", "s");
-    // Set explicitly, because the default number of recovery threads depends on the machine.
+    // Set the number of recovery threads explicitly, because its default depends on the machine.
     base.put("num.recovery.threads.per.data.dir", "1");
     Map<String, String> secured = new TreeMap<>(base);
     secured.put("listeners", "PLAINTEXT://:9092,SASL_SSL://:9093,SSL://:9094");
@@ -121,8 +121,9 @@ class BrokerConfigTest {
   }
 
   /**
-   * Returns whether the entries give a parsed config that differs from the baseline. A rejected
-   * value also counts as a change if it is for a group property or an algorithm name.
+   * Returns whether parsing the entries gives a config that differs from the baseline. Also returns
+   * true if parsing fails and the entries set a group property or an algorithm name, because the
+   * failure shows that the property is read.
    */
   private static boolean changesConfig(BrokerConfig baseline, Map<String, String> entries) {
     try {
@@ -461,7 +462,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void fallsBackToTimestampDifferenceMaxMs() {
+  void unsetTimestampBeforeMaxMsDefaultsToTimestampDifferenceMaxMs() {
     TopicConfig topic =
         with(
                 "log.message.timestamp.difference.max.ms",

@@ -60,7 +60,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void encodingAndSyntaxVariantsOfServerPropertiesGiveSameConfigAndOneWarning() throws IOException {
+  void nonStandardEncodingOrSyntaxInServerPropertiesIsAcceptedWithOneWarning() throws IOException {
     BrokerConfig clean = broker(BROKER.getBytes(UTF_8));
     assertEquals(List.of(), clean.report().warnings());
 
@@ -126,7 +126,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void hashStartsCommentOnlyAfterUnquotedWhitespace() {
+  void hashSignStartsInlineCommentOnlyAfterWhitespaceOutsideQuotes() {
     assertEquals("/a#b", value("dataDir=/a#b".getBytes(UTF_8)));
     assertEquals("/a #b", value("dataDir=\"/a #b\" # c".getBytes(UTF_8)));
     assertEquals("/a #b", value("dataDir=/a \\#b".getBytes(UTF_8)));
@@ -196,7 +196,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void ambiguousDataDirectoryValueIsRejectedWithLineNumberAndReason() {
+  void dataDirectoryWithBackslashTildeOrVariableIsRejectedWithLineNumber() {
     Map<String, String> causes =
         Map.of(
             "D:\\kafka\\temp", "log.dirs contains a backslash",

@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which broker keys can be updated dynamically. */
 class DynamicBrokerConfigKeysTest {
-  /** DescribeConfigs reports whether each key is read-only, and operators rely on that. */
+  /**
+   * Operators expect a key that DescribeConfigs reports as not read-only to take effect when it is
+   * updated dynamically.
+   */
   @Test
   void everySupportedDynamicKeyTakesEffect() {
     List<String> withoutEffect =

@@ -58,7 +58,7 @@ class EnsembleMembershipConfigTest {
   }
 
   @Test
-  void comparisonIgnoresVersion() {
+  void membershipComparisonIgnoresConfigVersion() {
     Membership membership = Membership.parse(TEXT);
 
     assertTrue(membership.isLike(membership.at(7)));

@@ -27,7 +27,7 @@ class LiteralConfigParsingFallbackTest {
   @TempDir Path dir;
 
   @Test
-  void keepsExistingLogDirsWhoseNamesIncludeInlineConfigComment() throws IOException {
+  void usesExistingLogDirectoriesWhoseNamesIncludeTrailingCommentFromConfig() throws IOException {
     String text = CONNECT + "log.dirs=@/data   # big disk, @/keep\n";
     assertEquals(List.of(dir.resolve("data")), broker(text).logs().dirs());
 
@@ -41,7 +41,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void stripsInlineCommentFromLogDirsIfCommentedDirectoryHasNoData() throws IOException {
+  void inlineCommentAfterLogDirsIsNotTreatedAsPartOfNewDirectoryName() throws IOException {
     brokerData("a", 1, "c");
 
     assertEquals(
@@ -50,7 +50,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void keepsUsingLogDirPropertyIfApacheKafkaIgnoredMalformedLogDirsLine() throws IOException {
+  void malformedLogDirsLineIsIgnoredIfFallbackDirectoryHoldsBrokerData() throws IOException {
     brokerData("fallback", 1, "c");
 
     for (String hidden : List.of("\ufefflog.dirs=", "export log.dirs=", "log.dirs＝")) {
@@ -62,7 +62,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void ignoresLogDirPropertyIfDirectoryBelongsToAnotherBroker() throws IOException {
+  void malformedLogDirsLineIsUsedIfFallbackDirectoryBelongsToAnotherBroker() throws IOException {
     brokerData("fallback", 1, "c");
     String hidden = "export log.dirs=@/data\nlog.dir=@/fallback\n";
     List<Path> intended = List.of(dir.resolve("data"));
@@ -74,7 +74,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void keepsGeneratedBrokerIdWhenApacheKafkaIgnoredBrokerIdLine() throws IOException {
+  void brokerIdLineAfterByteOrderMarkIsIgnoredIfMetaPropertiesHasGeneratedId() throws IOException {
     String text = "\ufeffbroker.id=7\nlog.dirs=@/data\n" + CONNECT;
     assertEquals(7, broker(text).identity().brokerId());
     brokerData("data", 7, "c");
@@ -88,7 +88,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void keepsExistingLogDirWhoseNameContainsUnexpandedVariable() throws IOException {
+  void usesExistingLogDirectoryWhoseNameContainsUnexpandedVariable() throws IOException {
     brokerData("${HOME}", 1, "c");
 
     BrokerConfig config = broker(CONNECT + "log.dirs=@/${HOME}\n");
@@ -98,7 +98,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void offersFallbackChrootOnlyIfApacheKafkaWouldParseChrootDifferently() throws IOException {
+  void commentAfterChrootIsStrippedButUnstrippedChrootIsKeptAsFallback() throws IOException {
     BrokerConfig config = broker("zookeeper.connect=a:2181/kafka  # our zk\n");
 
     assertEquals("/kafka", config.zooKeeper().chroot());
@@ -109,7 +109,8 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void usesChrootFromInlineCommentOnlyIfUnstrippedConnectStringIsUsable() throws IOException {
+  void pathInZooKeeperConnectCommentIsFallbackChrootOnlyIfApacheKafkaCouldConnect()
+      throws IOException {
     for (String connect :
         List.of("a:2181 # not /old", "a:2181 # was b:2181/old", "a:2181,b:2181 # not /old")) {
       assertNull(broker("zookeeper.connect=" + connect).withLiteralChroot(), connect);
@@ -123,7 +124,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void keepsDataDirWhoseNameWasGarbledByAsciiLocale() throws IOException {
+  void usesExistingDataDirWhoseNonAsciiCharactersBecameQuestionMarks() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk #数据\n";
     Path created = Files.createDirectories(dir.resolve("zk #??????/version-2"));
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
@@ -135,7 +136,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void keepsDataDirWhoseNameIncludesInlineConfigComment() throws IOException {
+  void usesExistingDataDirWhoseNameIncludesTrailingCommentFromZooCfg() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk # data\n";
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
 
@@ -146,7 +147,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void keepsDataDirWhoseUtf8NameWasMisreadAsLatin1() throws IOException {
+  void usesExistingDataDirWhoseUtf8NameWasDecodedAsLatin1() throws IOException {
     assumeTrue("UTF-8".equals(System.getProperty("sun.jnu.encoding")), "needs a UTF-8 locale");
     String text = "clientPort=1\ndataDir=@/数据\n";
     assertEquals(dir.resolve("数据"), zoo(text).disk().dataDir());
@@ -158,7 +159,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void keepsTxnLogsInDataDirWhenApacheZooKeeperIgnoredDataLogDir() throws IOException {
+  void dataLogDirAfterByteOrderMarkIsIgnoredIfDataDirHoldsTxnLogs() throws IOException {
     String text = "\ufeffdataLogDir=@/log\nclientPort=1\ndataDir=@/zk\n";
     Path data = Files.createDirectories(dir.resolve("zk/version-2"));
     Files.createFile(data.resolve("snapshot.0"));

@@ -50,7 +50,7 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void authorizerZooKeeperPropertiesOverrideBrokerPropertiesIndividually() {
+  void eachAuthorizerZooKeeperPropertyDefaultsToTheBrokerZooKeeperProperty() {
     BrokerConfig config =
         broker(
             AUTHORIZER,
@@ -111,7 +111,7 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void rejectsSignedTokenPropertiesWhenOAuthBearerIsEnabled() {
+  void rejectsUnsupportedJwtValidationPropertiesIfOAuthBearerIsEnabled() {
     for (String prefix :
         List.of("", "listener.name.sasl_ssl.", "listener.name.sasl_ssl.oauthbearer.")) {
       for (String key :
@@ -142,7 +142,7 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void reverseDnsIsOnByDefaultOnlyBetweenServers() {
+  void tlsReverseDnsLookupDefaultsToOnForQuorumAndOffForClients() {
     ZooTls defaults = zoo().tls();
     assertFalse(defaults.clients().names().lookedUp());
     assertTrue(defaults.quorum().tls().names().lookedUp());

@@ -54,7 +54,10 @@ class ZooCfgTest {
           Map.entry("quorum.auth.enableSasl", "true"),
           Map.entry("quorum.auth.learnerRequireSasl", "true"));
 
-  /** Keys that have at most one valid value in combination with {@link #PREREQUISITES}. */
+  /**
+   * The keys for which the test cannot set a non-default value, because it would be rejected in
+   * combination with {@link #PREREQUISITES}.
+   */
   private static final Set<String> SINGLE_VALUE_KEYS =
       Set.of(
           "quorum.auth.enableSasl",
@@ -89,7 +92,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void onlySupportedZooCfgPropertiesAffectParsedConfig() {
+  void changingZooCfgPropertyChangesParsedConfigOnlyIfPropertyIsSupported() {
     ZooCfg before = with(PREREQUISITES);
     List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
@@ -123,7 +126,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void ensembleKeysChangeTheEnsembleConfig(@TempDir Path dir) throws Exception {
+  void everyEnsemblePropertyInZooCfgAffectsParsedConfig(@TempDir Path dir) throws Exception {
     Files.writeString(dir.resolve("myid"), "2\n");
     Map<String, String> member =
         Map.of(
@@ -317,7 +320,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void defaultFourLetterWordWhitelistMatchesConfiguredZooKeeperRelease() {
+  void defaultFourLetterWordWhitelistDependsOnEmulatedZooKeeperVersion() {
     FourLetterWhitelist old = with(Map.of("castellan.4lw.texts", "3.4")).fourLetterWords();
     assertTrue(old.allows("stat"));
     assertFalse(old.allows("wchp"));
@@ -419,8 +422,8 @@ class ZooCfgTest {
       case "maxSessionTimeout" -> "70000";
       case "zookeeper.ssl.clientAuth", "zookeeper.ssl.quorum.clientAuth" -> "want";
       case "zookeeper.ssl.protocol", "zookeeper.ssl.quorum.protocol" -> "TLSv1.3";
-      // The AdminServer is off unless one of its keys is set, so setting the default value also has
-      // an effect.
+      // The AdminServer is off unless an admin.* key is set explicitly. So admin.enableServer=true
+      // changes the parsed config even though true is its default.
       case "zookeeper.admin.enableServer" -> "true";
       case "metricsProvider.className" ->
           "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";

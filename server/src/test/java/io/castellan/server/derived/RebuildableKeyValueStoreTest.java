@@ -105,7 +105,7 @@ class RebuildableKeyValueStoreTest {
   }
 
   @Test
-  void commitMarkerIsAbsentAfterFailedCommit() {
+  void failedCommitLeavesNoMarkerFileBehind() {
     Path file = directory.resolve("store");
     try (RebuildableKeyValueStore store = RebuildableKeyValueStoreFactory.open(file)) {
       store.map("m").put(bytes("a"), bytes("1"));
@@ -129,7 +129,7 @@ class RebuildableKeyValueStoreTest {
   }
 
   @Test
-  void errorNamesMissingDirectory() {
+  void openingStoreInMissingDirectoryFailsWithPathInMessage() {
     Path file = directory.resolve("missing").resolve("store");
     UncheckedIOException e =
         assertThrows(UncheckedIOException.class, () -> RebuildableKeyValueStoreFactory.open(file));

@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets Jazzer drive a {@link FuzzTarget}; see the {@code fuzz} profile in this module's pom. Jazzer
- * finds the methods by name, so nothing is compiled against it.
+ * finds these methods by name, so this class needs no compile-time dependency on Jazzer.
  */
 public final class JazzerEntryPoint {
   /**
-   * Additional allocation allowed per input byte, because Jazzer's hooks on string comparisons and
-   * map lookups also allocate.
+   * The extra heap allocation, in bytes per input byte, that a fuzz target is allowed under Jazzer.
+   * Jazzer's hooks on string comparisons and map lookups allocate memory too.
    */
   private static final int HOOK_BYTES_PER_BYTE = 16 * 1024;
 

@@ -10,7 +10,10 @@ import io.castellan.server.config.Settings;
  * @param alternativeNames {@code ssl.allow.san.changes}; names may always be added
  */
 public record AllowedCertificateChanges(boolean subject, boolean alternativeNames) {
-  /** Returns the changes that the config allows for a listener. */
+  /**
+   * Returns whether a listener's new certificate may have a different subject or different subject
+   * alternative names.
+   */
   public static AllowedCertificateChanges allowed(Settings settings, String listener) {
     ListenerConfigView keys = new ListenerConfigView(settings, listener);
     return new AllowedCertificateChanges(

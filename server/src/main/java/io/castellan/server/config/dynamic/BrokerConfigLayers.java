@@ -126,12 +126,12 @@ public final class BrokerConfigLayers {
   }
 
   /**
-   * Checks that all {@code log.*} values that come from config providers can be resolved on this
-   * broker. They were validated only when they were set, and only by one broker. Skipping such a
-   * value would apply a default that could delete records.
+   * Checks that this broker can resolve every dynamic {@code log.*} value that comes from a config
+   * provider. Such a value was validated only when it was set, and only by one broker. Skipping an
+   * unresolvable value would apply a default that could delete records.
    *
-   * @param stored all entries of one dynamic layer
-   * @param overridden keys that a higher layer overrides, which are not checked
+   * @param stored all entries of one dynamic config (per-broker or cluster-wide)
+   * @param overridden keys that a higher-precedence config overrides, which are not checked
    * @throws ConfigException with a one-line message that names the key
    */
   public static void checkProviderBackedLogConfigs(
@@ -179,11 +179,12 @@ public final class BrokerConfigLayers {
 
   /**
    * Returns a validation error message that is safe to send to a client. Error messages quote
-   * config values, which a config provider may have read from a file that the client must not see.
-   * So if any value comes from a provider, the message only lists the provider-backed keys.
-   * Passwords do not count, because no message contains them.
+   * config values, and a config provider may have read a value from a file that the client must not
+   * see. So if any value comes from a config provider, the returned message lists only the keys of
+   * those values. Password keys are exempt from this rule, because error messages never quote
+   * passwords.
    *
-   * @param stored the entries of each dynamic layer
+   * @param stored the entries of each dynamic config (per-broker and cluster-wide)
    */
   public static String redactedMessage(
       Exception problem, Settings file, List<Map<String, String>> stored) {

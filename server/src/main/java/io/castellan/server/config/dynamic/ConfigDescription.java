@@ -90,8 +90,8 @@ public record ConfigDescription(
         synonyms.addAll(synonyms(key.inherits().get(0), layers));
       }
       if (entitySource == ConfigSource.GROUP && key.defaultText() != null) {
-        // A group config reports its own default value, even if it inherits from a broker config
-        // that has a different default.
+        // For a group config, the DEFAULT synonym shows the group key's own default, even if the
+        // broker key that it inherits from has a different default.
         String name = key.inherits().isEmpty() ? key.name() : key.inherits().get(0);
         synonyms.removeIf(synonym -> synonym.source() == ConfigSource.DEFAULT);
         synonyms.add(new Synonym(name, displayValue(key, key.defaultText()), ConfigSource.DEFAULT));
@@ -199,9 +199,10 @@ public record ConfigDescription(
   }
 
   /**
-   * Returns the values of a broker key and its synonyms from each source. As in Apache Kafka,
-   * entries before the key's own first value are omitted: {@code retention.ms} has no synonyms
-   * while only {@code log.retention.hours} is set.
+   * Returns the DescribeConfigs synonyms of a broker key: the values of the key and of its
+   * alternative names, from each config source. As in Apache Kafka, the list starts at the first
+   * value set under the key's own name. For example, {@code retention.ms} has no synonyms if only
+   * {@code log.retention.hours} is set.
    */
   private static List<Synonym> synonyms(String name, BrokerConfigLayers layers) {
     List<String> group = synonymGroup(name);

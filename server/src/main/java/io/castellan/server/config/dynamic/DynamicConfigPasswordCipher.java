@@ -89,7 +89,8 @@ public record DynamicConfigPasswordCipher(
           if (!isPassword(name)) {
             encoded.put(name, value);
           } else if (value.equals(storedValue)) {
-            // The value is ciphertext that could not be decrypted, so it is stored unchanged.
+            // This password could not be decrypted when it was read, so it is still ciphertext.
+            // Store it unchanged.
             encoded.put(name, storedValue);
           } else if (encoder == null) {
             throw new ConfigException("Password encoder secret not configured");

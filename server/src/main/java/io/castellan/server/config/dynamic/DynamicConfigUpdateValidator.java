@@ -24,7 +24,10 @@ public final class DynamicConfigUpdateValidator {
           "remote.log.manager.follower.thread.pool.size",
           "remote.log.reader.threads");
 
-  /** The local retention value which means that the total retention applies. */
+  /**
+   * The sentinel value of {@code log.local.retention.ms} and {@code log.local.retention.bytes} that
+   * means "same as the topic's overall retention".
+   */
   private static final long SAME_AS_TOTAL = -2;
 
   private DynamicConfigUpdateValidator() {}

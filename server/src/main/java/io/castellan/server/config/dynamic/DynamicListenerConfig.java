@@ -99,7 +99,10 @@ public final class DynamicListenerConfig {
     return addresses;
   }
 
-  /** Returns the listeners currently in effect. Invalid dynamic values were never applied. */
+  /**
+   * Returns the listener config currently in effect. Invalid dynamic values are ignored, because
+   * the broker never applied them.
+   */
   private static ListenerSettings effective(Settings file, Map<String, String> brokerConfig) {
     for (Map<String, String> candidate : List.of(brokerConfig, withoutAddresses(brokerConfig))) {
       try {
@@ -131,9 +134,9 @@ public final class DynamicListenerConfig {
   }
 
   /**
-   * Rejects changes to the config of a running listener other than its key stores and limits. Such
-   * changes may be stored for the next restart, but not in the same update as an address change,
-   * which applies immediately.
+   * Rejects an update that changes both the listener addresses and a running listener's config,
+   * other than its key stores and limits. An address change applies immediately, whereas such a
+   * config change takes effect only at the next restart.
    */
   private static void checkKeys(
       String listener, Map<String, String> before, Map<String, String> after) {

@@ -23,8 +23,8 @@ public final class AutoTopicCreationManager {
   private static final Logger log = LoggerFactory.getLogger(AutoTopicCreationManager.class);
 
   /**
-   * The maximum number of topic creations in flight, and also the maximum number of topics
-   * remembered as having a logged failure.
+   * The maximum number of topic creations in flight. Also limits the set of topics whose creation
+   * failure has already been logged.
    */
   private static final int MAX_TOPICS = 1000;
 

@@ -36,7 +36,8 @@ public final class ClientQuotaEntityFilter {
   }
 
   /**
-   * Adds a component that entities must have.
+   * Adds a filter component: a quota entity matches only if its name for the given entity type
+   * (user, client ID or IP) matches.
    *
    * @param matchType 0 for the exact name, 1 for the default entity, 2 for any name
    */
@@ -61,7 +62,7 @@ public final class ClientQuotaEntityFilter {
     }
   }
 
-  /** Rejects a combination of components that no entity can have. */
+  /** Rejects a quota filter that combines an IP component with a user or client ID component. */
   public void validate() throws InvalidAdminRequestException {
     if (components.containsKey(IP) && components.size() > 1) {
       throw new InvalidAdminRequestException(

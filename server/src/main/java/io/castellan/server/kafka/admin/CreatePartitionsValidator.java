@@ -66,8 +66,8 @@ public final class CreatePartitionsValidator {
   }
 
   /**
-   * Continues the assignment from partition 0's first replica, so that the topic stays balanced
-   * across brokers.
+   * Assigns replicas to the new partitions. The round-robin placement starts from the same broker
+   * as for partition 0, so that the topic stays balanced across brokers.
    */
   private static SortedMap<Integer, List<Integer>> assignAutomatically(
       TopicImage existing, int count, List<Integer> firstPartitionReplicas, ClusterImage image)

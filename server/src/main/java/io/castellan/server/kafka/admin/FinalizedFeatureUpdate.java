@@ -47,7 +47,10 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
     }
   }
 
-  /** Accepts a request for the level that is already in effect, as Apache Kafka 4.x does. */
+  /**
+   * Validates an update of a feature whose level cannot be changed. A request for the current level
+   * succeeds, as in Apache Kafka 4.x; any other level is rejected.
+   */
   private void checkFixedLevel(int fixedLevel) throws InvalidAdminRequestException {
     if (level != fixedLevel) {
       throw new InvalidAdminRequestException(

@@ -22,9 +22,9 @@ import java.util.TreeMap;
  */
 public final class ReplicaPlacement {
   /**
-   * The most partitions assigned at once, so that a tiny request cannot exhaust the heap. A topic
-   * znode with this many exceeds ZooKeeper's 1 MiB limit (jute.maxbuffer), so no request that could
-   * succeed is rejected.
+   * The maximum number of partitions assigned at once, so that a tiny request cannot exhaust the
+   * heap. The limit rejects no request that could succeed, because the znode of a topic this large
+   * would exceed ZooKeeper's 1 MiB limit (jute.maxbuffer).
    */
   static final int MAX_PARTITIONS = 100_000;
 

@@ -47,8 +47,8 @@ public final class StreamsInternalTopicCreator {
     for (ValidatedNewTopic.Spec spec : specs) {
       if (partitions > 0
           && partitions + spec.partitions() > KafkaRequestResourceLimits.get().maxNewPartitions()) {
-        // The limit on new partitions is reached. The application's next heartbeat triggers the
-        // creation of the remaining topics.
+        // This call has reached the limit on new partitions. The Streams application's next
+        // heartbeat triggers the creation of the remaining topics.
         return;
       }
       if (attempts.putIfAbsent(spec.name(), new Attempt(IN_FLIGHT, "")) != null) {
@@ -94,7 +94,7 @@ public final class StreamsInternalTopicCreator {
     }
   }
 
-  /** Returns the reasons for recent creation failures among these topics. */
+  /** Returns the name and failure reason of each given topic whose creation failed recently. */
   public List<String> failures(Collection<String> topics) {
     List<String> failures = new ArrayList<>();
     for (String topic : topics) {

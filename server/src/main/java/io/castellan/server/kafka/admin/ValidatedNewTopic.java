@@ -25,8 +25,9 @@ public record ValidatedNewTopic(
   public static final int DEFAULT = -1;
 
   /**
-   * The maximum number of replicas per partition in a manual assignment. The broker count is no
-   * bound, because the assignment may name brokers that do not exist.
+   * The maximum number of replicas per partition in a manual assignment. A fixed limit is needed
+   * because an assignment may name brokers that do not exist, so the number of brokers does not
+   * limit it.
    */
   private static final int MAX_REPLICAS = 1000;
 

@@ -144,7 +144,10 @@ final class BrokerCoordinators implements AutoCloseable {
     return host.partitionCount(topic);
   }
 
-  /** Enables consumer, share and streams groups, unless the cluster is too old for them. */
+  /**
+   * Enables consumer, share and streams groups, unless topics have no IDs or the inter-broker
+   * protocol version is older than 3.4.
+   */
   void enableGroupProtocols(
       KafkaApiHandlerRegistry registry, String protocol, boolean hasTopicIds) {
     if (!hasTopicIds) {

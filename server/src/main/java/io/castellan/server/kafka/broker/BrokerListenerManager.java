@@ -79,11 +79,12 @@ final class BrokerListenerManager implements AutoCloseable {
 
   /**
    * Rebinds the listeners to match the config. New ports are bound before old ones are released,
-   * and their connections wait until {@link #accept} is called. Existing connections stay open.
+   * and connections to the new ports wait until {@link #accept} is called. Existing connections
+   * stay open.
    *
-   * @return the listeners whose name was removed or whose protocol changed, to pass to {@link
-   *     #closeRemoved}; before they are closed, a new listener with different security settings may
-   *     already use the same name
+   * @return the old listeners that were removed or changed protocol, which the caller must pass to
+   *     {@link #closeRemoved}. Until then, an old listener can share its name with a new one that
+   *     has different security settings.
    * @throws IOException if a port cannot be bound; the message names the address, and the listeners
    *     are unchanged
    */
@@ -160,8 +161,8 @@ final class BrokerListenerManager implements AutoCloseable {
   }
 
   /**
-   * Closes the given listeners with their connections, and any retired listener that has no
-   * connections left.
+   * Closes the given listeners and their connections. Also closes any listener that stopped
+   * accepting earlier and has no connections left.
    */
   void closeRemoved(List<KafkaListener> removed) {
     List<KafkaListener> done =

@@ -60,7 +60,10 @@ final class BrokerRuntime implements AutoCloseable {
     return logManager != null && !logManager.isTerminated();
   }
 
-  /** Registers a resource whose {@code close} still needs the maintenance lane, and returns it. */
+  /**
+   * Registers a resource to be closed before the maintenance lane stops, because its {@code close}
+   * uses that lane. Returns the resource.
+   */
   <T extends AutoCloseable> T addMaintenanceTask(T resource) {
     return maintenance.add(resource);
   }
@@ -83,12 +86,12 @@ final class BrokerRuntime implements AutoCloseable {
     return new SharedQueueExecutor(startLanes(name, Math.max(2, Math.min(maxThreads, cores / 2))));
   }
 
-  /** Returns a lane that the caller starts and closes. */
+  /** Creates a lane without starting it. The caller must start and close it. */
   Lane createLane(String name) {
     return new Lane(name, LANE_CAPACITY, clock, onFailure);
   }
 
-  /** Returns lanes that the caller starts and closes. */
+  /** Creates a group of lanes without starting them. The caller must start and close them. */
   LaneGroup createLanes(String name, int count) {
     return new LaneGroup(name, count, LANE_CAPACITY, clock, onFailure);
   }

@@ -35,8 +35,8 @@ record BrokerStorage(
   static final int MAX_STORAGE_LANES = 8;
 
   /**
-   * Delay before deferred disk writes begin, long enough to create a topic with a thousand
-   * partitions first.
+   * The delay before deferred background disk writes start. It is long enough for the creation of a
+   * topic with a thousand partitions to finish first.
    */
   private static final int DISK_WORK_DELAY_MS = 2_000;
 

@@ -70,7 +70,8 @@ final class ConnectionQuotaDnsResolver {
 
   private void resolveAsync(int requestGeneration) {
     if (requestGeneration != generation) {
-      return; // A newer set of hosts has superseded this request.
+      // The set of host names has changed since this DNS lookup was scheduled, so skip it.
+      return;
     }
     Set<String> names = hosts;
     dnsExecutor.execute(

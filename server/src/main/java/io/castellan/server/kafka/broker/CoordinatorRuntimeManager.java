@@ -32,8 +32,9 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
   private final Executor loader;
 
   /**
-   * The lane that writes coordinator checkpoints and shortens the coordinators' logs. It is
-   * separate from the executor that loads shards, because clients wait for loading.
+   * The lane that writes coordinator checkpoints and trims old records from the coordinators' logs.
+   * It is separate from the executor that loads shards, so that this work never delays a load that
+   * clients are waiting for.
    */
   private final Lane maintenanceLane;
 

@@ -255,7 +255,8 @@ final class GroupCoordinatorService {
   /** Receives a snapshot of all groups that this broker coordinates. */
   interface SnapshotCallback {
     /**
-     * Called on a coordinator lane, so it must return quickly.
+     * Receives the snapshot of the groups. It is called on a coordinator lane, so it must return
+     * quickly.
      *
      * @param states the number of groups in each state
      * @param offsets the committed offsets, without log end offsets

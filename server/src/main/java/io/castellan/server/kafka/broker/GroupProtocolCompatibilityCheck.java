@@ -67,12 +67,16 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
   private final Supplier<ClusterImage> cluster;
   private final PerBrokerClientCache<InterBrokerClient> clients;
 
-  /** The broker epoch in which each other live broker was probed, by broker ID. */
+  /**
+   * Maps the ID of each other live broker to the broker epoch that it had when it was last sent an
+   * ApiVersions probe.
+   */
   private final Map<Integer, Long> probedEpochs = new HashMap<>();
 
   /**
-   * Whether each broker can read the new group records, according to its last response. Written on
-   * the lane, read by any thread.
+   * Whether each broker can read the {@code __consumer_offsets} records of consumer, share and
+   * streams groups, according to its last ApiVersions response. Written on the lane, read by any
+   * thread.
    */
   private final Map<Integer, Boolean> compatible = new ConcurrentHashMap<>();
 
@@ -87,7 +91,9 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
 
   private boolean started;
 
-  /** The brokers that were last logged as blocking new groups. */
+  /**
+   * The brokers that the last log message named as preventing the use of the new group protocols.
+   */
   private Set<Integer> loggedBlockers = Set.of();
 
   /**
@@ -255,8 +261,8 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
   }
 
   /**
-   * Logs the brokers without share group support once the share state topic exists, which is
-   * created for the first share group.
+   * Warns about brokers that do not support share groups. The warning is logged only after {@code
+   * __share_group_state} has been created, that is, once share groups are in use.
    */
   private void logMissingShareSupport(ClusterImage image) {
     if (image.topic(ShareGroupStateTopic.NAME) != null

@@ -22,8 +22,8 @@ final class HangingTransactionDetector {
   private static final Logger log = LoggerFactory.getLogger(HangingTransactionDetector.class);
 
   /**
-   * Extra time for a coordinator that moves or restarts to abort the transaction. The value is
-   * Apache Kafka's.
+   * The grace period, on top of the maximum transaction timeout, in which a coordinator that has
+   * moved or restarted can still abort a transaction. Apache Kafka uses the same value.
    */
   static final long GRACE_MS = TimeUnit.MINUTES.toMillis(5);
 
@@ -60,8 +60,8 @@ final class HangingTransactionDetector {
   }
 
   /**
-   * Publishes the result of the previous check, whose callbacks have run by now, and starts the
-   * next one.
+   * Publishes the number of partitions in which the previous check found hanging transactions, then
+   * starts the next check. The previous check's asynchronous callbacks have run by now.
    */
   private void check() {
     partitionCount = (int) found.stream().map(HangingTransaction::partition).distinct().count();

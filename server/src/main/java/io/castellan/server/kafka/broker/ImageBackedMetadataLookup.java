@@ -39,8 +39,8 @@ final class ImageBackedMetadataLookup implements ClusterMetadataLookup {
 
   /**
    * Selects a replica in the consumer's rack. Apache Kafka sends all consumers to the most
-   * caught-up replica in the rack. Every candidate has the requested offset, so Castellan spreads
-   * the consumers over all of them.
+   * caught-up replica in the rack. Castellan instead spreads the consumers over all candidate
+   * replicas in the rack, which is safe because each of them has the requested offset.
    */
   @Override
   public int preferredReadReplica(List<Integer> brokers, String consumerRack, int choice) {

@@ -231,7 +231,7 @@ public final class KafkaApis {
             image, config.identity().rack(), config.replication().readsNearby());
   }
 
-  /** Serves the APIs that clients use to discover the cluster. */
+  /** Registers the handlers of the APIs that clients use to discover the cluster. */
   public void serveMetadata() {
     AutoTopicCreationManager autoCreation =
         new AutoTopicCreationManager(metadataCache, zkStores, config);
@@ -254,10 +254,11 @@ public final class KafkaApis {
   }
 
   /**
-   * Serves Produce. Producers from 4.1 on assume that topics have ids if the broker offers a
-   * version above {@link #LAST_PRODUCE_BY_NAME}, and send the zero id for a topic that has none. So
-   * those versions are not offered in a cluster without topic ids, and are withdrawn if a zero id
-   * arrives later, as it does once a broker older than 2.8 has joined.
+   * Registers the Produce handler. If the broker advertises a version above {@link
+   * #LAST_PRODUCE_BY_NAME}, producers from Kafka 4.1 on identify topics by ID, and send the
+   * all-zero ID for a topic that has none. These versions are therefore not advertised in a cluster
+   * without topic IDs. They are also withdrawn as soon as a producer sends the all-zero ID, which
+   * happens after a broker older than 2.8 has joined.
    */
   void serveProduce(
       HostedPartitionRegistry partitions, ProduceAppender appends, BrokerTopicStats topicStats) {
@@ -277,7 +278,8 @@ public final class KafkaApis {
   }
 
   /**
-   * Serves the APIs that read or manage logs; {@code reads} runs reads that may block on a disk.
+   * Registers the handlers of the APIs that read or manage logs. Reads that may block on a disk run
+   * on the {@code reads} executor.
    */
   void serveLogs(
       BrokerStorage storage,
@@ -308,7 +310,7 @@ public final class KafkaApis {
         new AlterReplicaLogDirsHandler(storage.mover(), cluster));
   }
 
-  /** Serves the APIs of classic, consumer (KIP-848) and streams (KIP-1071) groups. */
+  /** Registers the API handlers for classic, consumer (KIP-848) and streams (KIP-1071) groups. */
   void serveGroups(CoordinatorRouter<GroupCoordinatorShard> groups, Clock clock) {
     registry.register(JoinGroup.Request.class, new JoinGroupHandler(groups));
     registry.register(SyncGroup.Request.class, new SyncGroupHandler(groups));
@@ -346,8 +348,8 @@ public final class KafkaApis {
   }
 
   /**
-   * Serves the share group APIs (KIP-932) and the inter-broker APIs that read and write share group
-   * state.
+   * Registers the handlers of the share group APIs (KIP-932) and of the inter-broker APIs that read
+   * and write share group state.
    */
   void serveShareGroups(
       BrokerCoordinators coordinators,
@@ -394,7 +396,7 @@ public final class KafkaApis {
   }
 
   /**
-   * Serves the APIs of idempotent and transactional producers.
+   * Registers the API handlers for idempotent and transactional producers.
    *
    * @param verifiesPartitions the current {@code transaction.partition.verification.enable}
    */
@@ -434,7 +436,7 @@ public final class KafkaApis {
     return count == 0 ? config.offsets().partitionCount() : count;
   }
 
-  /** Serves the APIs that manage topics, partitions, configs and features. */
+  /** Registers the handlers of the APIs that manage topics, partitions, configs and features. */
   public void serveAdmin(ListenerConfigValidator listenerValidator) {
     registry.register(
         CreateTopics.Request.class, new CreateTopicsHandler(metadataCache, zkStores, config));
@@ -463,7 +465,7 @@ public final class KafkaApis {
         UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, zkStores));
   }
 
-  /** Serves the APIs for authentication, ACLs, quotas and delegation tokens. */
+  /** Registers the API handlers for authentication, ACLs, quotas and delegation tokens. */
   void serveSecurity(KafkaAclStore acls, DelegationTokenManager tokens) {
     registry.register(SaslHandshake.Request.class, new SaslHandshakeHandler());
     registry.register(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
@@ -491,7 +493,7 @@ public final class KafkaApis {
         DescribeDelegationToken.Request.class, new DescribeDelegationTokenHandler(tokenOperations));
   }
 
-  /** Serves the requests that brokers send to the controller. */
+  /** Registers the handlers of the requests that brokers send to the controller. */
   public void serveRequestsToController() {
     registry.register(
         AlterPartition.Request.class, new AlterPartitionHandler(metadataCache, controllerClient));
@@ -502,14 +504,16 @@ public final class KafkaApis {
         new AllocateProducerIdsHandler(zkStores, controllerClient));
   }
 
-  /** Serves the requests that the controller sends to brokers. */
+  /** Registers the handlers of the requests that the controller sends to brokers. */
   void serveRequestsFromController(ControlPlaneHandlerContext controllerRequests) {
     registry.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
     registry.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
     registry.register(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
   }
 
-  /** Serves the client metrics APIs (KIP-714), unless {@code telemetry} is null. */
+  /**
+   * Registers the handlers of the client metrics APIs (KIP-714), unless {@code telemetry} is null.
+   */
   void serveTelemetry(@Nullable ClientTelemetryManager telemetry) {
     if (telemetry != null) {
       registry.register(

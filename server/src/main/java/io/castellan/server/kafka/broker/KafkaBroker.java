@@ -47,14 +47,14 @@ public final class KafkaBroker implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KafkaBroker.class);
 
   /**
-   * The name of the file that holds the ZooKeeper session key. Apache Kafka ignores plain files in
-   * a log directory.
+   * The name of the file in which the broker saves its ZooKeeper session credentials. It can be
+   * kept in a log directory, because Apache Kafka ignores regular files there.
    */
   private static final String SESSION_FILE = ".castellan_session";
 
   /**
-   * How long the broker keeps reporting that its logs may have lost records after it has received
-   * its leader and follower roles.
+   * The delay between receiving the initial cluster metadata and clearing the flag that tells the
+   * controller that this broker's logs may have lost records.
    */
   private static final int DATA_LOSS_FLAG_DELAY_MS = 10_000;
 
@@ -62,8 +62,8 @@ public final class KafkaBroker implements AutoCloseable {
   private final BrokerRuntime runtime;
 
   /**
-   * The resources that are closed first: the controlled shutdown runs, and then the listeners that
-   * it needs are closed.
+   * The resources that are closed first when the broker stops. The controlled shutdown runs before
+   * the listeners are closed, because it needs them.
    */
   private final ReverseOrderResourceCloser serving = new ReverseOrderResourceCloser();
 
@@ -111,13 +111,13 @@ public final class KafkaBroker implements AutoCloseable {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
     long startedMs = clock.monotonicMs();
-    // Parse the request limits now, so that an invalid limit fails startup instead of a half-built
-    // component or a request.
+    // Parse the request limits first, so that an invalid limit fails startup immediately and not
+    // later, while a component is starting or a request is being handled.
     KafkaRequestResourceLimits unused = KafkaRequestResourceLimits.get();
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
 
-    // Network: bind the ports.
+    // Start the network layer and bind the listener ports.
     NettyTransport eventLoops =
         runtime.add(NettyTransport.open("kafka", config.sockets().eventLoops()));
     Codecs codecs = Codecs.compiling(maintenanceLane, Codecs.HOT_AFTER);
@@ -126,9 +126,9 @@ public final class KafkaBroker implements AutoCloseable {
         serving.add(new BrokerNetwork(config, eventLoops, codecs, security, clock));
     listeners = network.listeners();
 
-    // Cluster membership: open the ZooKeeper session, and read the broker ID, cluster ID and
-    // dynamic config. The dynamic listeners are bound before log recovery, so that a port that is
-    // in use is reported early.
+    // Open the ZooKeeper session, and read the broker ID, cluster ID and dynamic config. The
+    // dynamic listeners are bound before log recovery, so that a port that is in use is reported
+    // early.
     BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
     ClusterAndBrokerId identity = resolveIdentity(lifecycle, directories);
     BrokerListenerReconfigurer listenerReconfigurer =
@@ -137,7 +137,7 @@ public final class KafkaBroker implements AutoCloseable {
     DynamicBrokerConfig settings = new DynamicBrokerConfig(config.settings(), identity.brokerId());
     await(settings.load(lifecycle.zkStores().entityAdmin()));
 
-    // Storage and replication: recover the logs.
+    // Recover the logs and set up replication.
     PartitionReplicationWiring replication =
         new PartitionReplicationWiring(config, lifecycle, network.interBroker());
     BrokerStorage storage =
@@ -146,7 +146,7 @@ public final class KafkaBroker implements AutoCloseable {
     reportDiskFailures(directories, lifecycle, onAllLogDirsFailed);
     Executor reads = runtime.startBlockingPool("reader", BrokerStorage.MAX_STORAGE_LANES);
 
-    // Coordinators: groups, transactions and share groups.
+    // Create the group, transaction and share coordinators.
     BrokerCoordinators coordinators =
         runtime.add(
             new BrokerCoordinators(
@@ -254,8 +254,8 @@ public final class KafkaBroker implements AutoCloseable {
         failed -> {
           lifecycle.zkStores().reportLogDirEvent();
           if (directories.online().isEmpty()) {
-            // This call has no effect during shutdown, when the maintenance lane has already
-            // stopped.
+            // During shutdown the maintenance lane has already stopped, so the onAllLogDirsFailed
+            // callback is not run.
             runtime.maintenanceLane().execute(onAllLogDirsFailed);
           }
         });

@@ -17,10 +17,11 @@ final class LogConfigResolver {
   private static final Logger log = LoggerFactory.getLogger(LogConfigResolver.class);
 
   /**
-   * A resolved config and the inputs that produced it.
+   * A cached log config and the inputs that produced it.
    *
-   * @param topic the only topic that the entry applies to, if an invalid value was logged for it;
-   *     null if it applies to any topic with the same overrides
+   * @param topic normally null, which lets all topics with the same overrides share the entry. If
+   *     an override was invalid, this is the topic for which that was logged, and the entry applies
+   *     only to that topic.
    */
   private record CacheEntry(
       @Nullable String topic, Map<String, String> overrides, Settings broker, TopicConfig config) {
@@ -32,8 +33,8 @@ final class LogConfigResolver {
   }
 
   /**
-   * One cache entry is enough: a topic's partitions are resolved consecutively, and most topics
-   * have no overrides.
+   * The most recently resolved config. Caching one entry is enough: a topic's partitions are
+   * resolved consecutively, and most topics have no overrides.
    */
   private volatile @Nullable CacheEntry last;
 

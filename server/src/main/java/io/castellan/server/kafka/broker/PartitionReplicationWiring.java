@@ -101,8 +101,9 @@ final class PartitionReplicationWiring implements AutoCloseable {
   }
 
   /**
-   * Returns the liveness check for followers. A broker that has registered again has a new epoch,
-   * and its earlier fetches no longer count (KIP-903).
+   * Returns the check of whether a follower's broker is live and may join the ISR. A broker that
+   * has registered again has a new broker epoch, so fetches that it sent with its old epoch do not
+   * count (KIP-903).
    */
   private IsrEligibility brokerLiveness() {
     return (brokerId, brokerEpoch) -> {
@@ -113,10 +114,10 @@ final class PartitionReplicationWiring implements AutoCloseable {
   }
 
   /**
-   * Stops the fetchers and hands leadership to other brokers. If this broker kept fetching, the new
-   * leaders would ask the controller to add it back to the ISR. If that request were lost, as
-   * happens when the controller stops, those leaders could commit no records for {@code
-   * replica.lag.time.max.ms}.
+   * Stops the replica fetchers, then hands leadership to other brokers. If this broker kept
+   * fetching, the new leaders would ask the controller to add it back to the ISR. Such a request
+   * can be lost, for example when the controller stops, and the leader could then commit no records
+   * for {@code replica.lag.time.max.ms}.
    *
    * @return see {@link BrokerLifecycle#controlledShutdown}
    */

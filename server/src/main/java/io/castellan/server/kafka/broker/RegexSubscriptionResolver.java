@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Resolves regex subscriptions to topic names. Expressions are compiled one at a time to bound
- * memory, and matched in time slices so that other tasks on the executor are not starved. A search
- * that exceeds its time budget returns the finished expressions, and the group requests the rest
- * again.
+ * memory, and matched in time slices so that other tasks on the executor are not starved. If the
+ * time limit expires, only the results of the fully matched expressions are returned, and the group
+ * requests the others again.
  */
 final class RegexSubscriptionResolver implements TopicRegexResolver {
   private static final Logger log = LoggerFactory.getLogger(RegexSubscriptionResolver.class);
@@ -30,8 +30,9 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
   private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * The most that one time slice counts against the time budget of a search. A slice that takes
-   * longer means that the thread was paused.
+   * The maximum time that one slice of regex matching is charged against the total time limit. A
+   * slice that takes longer indicates a thread pause, such as for garbage collection, and the
+   * excess is not counted.
    */
   private static final long MAX_CHARGED_SLICE_NANOS = 10 * SLICE_NANOS;
 
@@ -40,12 +41,13 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
   private final ResultCallback callback;
   private final LongSupplier nanoClock;
 
-  /** Delivers the result of a search to the group that requested it. */
+  /** Delivers the topics that match a group's regular expressions to that group. */
   interface ResultCallback {
     /**
-     * Accepts a result.
+     * Receives the topics that match a group's regular expressions.
      *
-     * @param topics the sorted matching topics by expression; unfinished expressions are absent
+     * @param topics the sorted matching topics by expression; an expression is absent if the time
+     *     limit expired before it was fully matched
      */
     void accept(String groupId, Map<String, List<String>> topics);
   }
@@ -71,7 +73,10 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
     executor.execute(() -> new Search(groupId, regexes, isVisible).runSlice());
   }
 
-  /** The state of one search. Runs on the executor. */
+  /**
+   * The progress of matching one group's regular expressions against all topic names. Runs on the
+   * executor.
+   */
   private final class Search {
     private final String groupId;
     private final Predicate<String> isVisible;

@@ -28,7 +28,7 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
   private volatile ParsedConfigs parsed = new ParsedConfigs(Map.of(), new ConcurrentHashMap<>());
 
   /**
-   * The parsed form of one version of the topic configs.
+   * The throttled replica lists, parsed from one snapshot of the topic configs.
    *
    * @param throttled the partitions that are throttled on this broker, or {@link #ALL}, by topic
    */

@@ -20,7 +20,10 @@ import java.util.function.Supplier;
 
 /** Creates and wires the transaction coordinator. */
 final class TransactionCoordinatorService {
-  /** How long a write waits for the replicas: the default of {@code request.timeout.ms}. */
+  /**
+   * How long a write to the transaction log waits for replication. The value equals the default of
+   * {@code request.timeout.ms}.
+   */
   static final int WRITE_TIMEOUT_MS = 30_000;
 
   private static final String CHECKPOINT_FILE = ".castellan_transactions";

@@ -4,8 +4,8 @@ package io.castellan.server.kafka.common;
  * The lag of a group on one partition.
  *
  * @param committedOffset the next offset that the group will read. A share group completes records
- *     out of order, so its value is the offset that it would have reached by completing as many
- *     records in order.
+ *     out of order, so for a share group this is the offset that it would have reached if it had
+ *     completed the same number of records in order.
  * @param endOffset the offset after the last readable record, or -1 if no leader reported it
  */
 public record GroupLag(

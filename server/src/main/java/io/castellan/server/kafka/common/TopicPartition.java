@@ -16,13 +16,17 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
   }
 
-  /** Replaces the generated record method, which is slow until the JIT has compiled it. */
+  /**
+   * Overrides the record's generated {@code hashCode}, which is slow until the JIT has compiled it.
+   */
   @Override
   public int hashCode() {
     return 31 * topic.hashCode() + partition;
   }
 
-  /** Replaces the generated record method, which is slow until the JIT has compiled it. */
+  /**
+   * Overrides the record's generated {@code equals}, which is slow until the JIT has compiled it.
+   */
   @Override
   public boolean equals(Object other) {
     return other instanceof TopicPartition that

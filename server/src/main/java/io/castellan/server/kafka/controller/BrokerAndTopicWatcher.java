@@ -106,8 +106,8 @@ final class BrokerAndTopicWatcher {
   }
 
   /**
-   * Removes topics that are visible to clients but exist neither in ZooKeeper nor in this
-   * controller, such as those deleted while there was no controller.
+   * Removes topics from the client-visible metadata if they are neither in ZooKeeper nor known to
+   * this controller, for example because they were deleted while there was no controller.
    */
   private void removeUnknownTopics(Set<String> names, ControllerEventEffects output) {
     for (TopicImage visible : visibleTopics.get().values()) {
@@ -186,8 +186,8 @@ final class BrokerAndTopicWatcher {
 
   /**
    * Reads topics together with their configs, so that a topic's config is known before the topic
-   * becomes visible. Each config is published as soon as it is read, because a delayed one could
-   * overwrite a newer value.
+   * becomes visible. Each config is published as soon as it is read, because publishing it later
+   * could overwrite a newer value.
    */
   private void read(
       Set<String> names,

@@ -58,7 +58,10 @@ final class ControllerAdminZnodeWatcher {
     this.deleteElectionZnode = deleteElectionZnode;
   }
 
-  /** Reads all of these znodes and sets the watches. */
+  /**
+   * Reads and watches the znodes for ISR changes, log directory events, reassignments and preferred
+   * leader elections.
+   */
   void start() {
     onEvent(PartitionListZnodeFormat.ISR_CHANGE_PARENT);
     onEvent(LogDirEventZnode.PARENT);
@@ -99,11 +102,11 @@ final class ControllerAdminZnodeWatcher {
   }
 
   /**
-   * Reads an admin request znode, which exists only while a request is pending, and watches it
-   * whether or not it exists.
+   * Reads and watches an admin request znode. The znode exists only while a request is pending, so
+   * the watch is also set when it is absent.
    *
-   * @param fallback replaces a request that cannot be parsed, so that its znode is deleted like any
-   *     other and does not block the next request
+   * @param fallback the request to use if the znode cannot be parsed, so that the znode is still
+   *     deleted and does not block the next request
    */
   private <T> void readRequestZnode(
       String path, Function<byte @Nullable [], T> parse, T fallback, Consumer<T> handler) {

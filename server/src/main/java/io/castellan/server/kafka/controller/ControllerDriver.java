@@ -243,7 +243,8 @@ public final class ControllerDriver
       brokerAndTopicWatcher.onEvent(type, path);
       adminZnodeWatcher.onEvent(path);
     } else if (!stopped) {
-      // Handle this event after the initial load, which may have read the znode before it changed.
+      // Defer this watch event until the controller has loaded the cluster state, because that load
+      // may have read the znode before it changed.
       eventsDuringLoad.add(new WatchEvent(type, path));
     }
   }
@@ -257,8 +258,8 @@ public final class ControllerDriver
   }
 
   /**
-   * Reports the partition states that were written to ZooKeeper to the state machine. They are
-   * reported in one batch, because each call rebuilds the metadata of whole topics.
+   * Notifies the state machine of the completed partition state writes. They are reported in one
+   * batch, because each notification rebuilds the metadata of whole topics.
    */
   private void drainWrittenStates() {
     Map<TopicPartition, Integer> versions = writtenVersions;
@@ -314,7 +315,8 @@ public final class ControllerDriver
     log.info("Deleted topic={}", topic);
     brokerAndTopicWatcher.removeTopicConfig(topic);
     execute(controller.onTopicDeleted(topic));
-    brokerAndTopicWatcher.refreshTopics(); // The topic may have been recreated in the meantime.
+    // Reread the topic list, because the deleted topic may already have been recreated.
+    brokerAndTopicWatcher.refreshTopics();
     brokerAndTopicWatcher.refreshDeletions();
   }
 
@@ -392,8 +394,8 @@ public final class ControllerDriver
       // Do not log STALE_CONTROLLER_EPOCH: here it only means that the broker already had this
       // partition state, which was resent after a controller failover.
       if (error != ErrorCode.NONE && error != ErrorCode.STALE_CONTROLLER_EPOCH) {
-        // Log only a warning if the partition has no leader, because a replica with an empty disk
-        // is expected to wait until there is a leader to follow.
+        // If the partition has no leader, log at WARN instead of ERROR: a replica with an empty
+        // disk is expected to reject the request until there is a leader to follow.
         leaderAndIsrErrorLog.log(
             log,
             update.state().leader() < 0 ? Level.WARN : Level.ERROR,

@@ -25,7 +25,9 @@ import org.slf4j.LoggerFactory;
 public final class ControllerElector {
   private static final Logger log = LoggerFactory.getLogger(ControllerElector.class);
 
-  /** Receives changes of the election result. */
+  /**
+   * Notified when this broker is elected controller or resigns, or when another broker is elected.
+   */
   interface Listener {
     /**
      * Called when this broker becomes the controller.
@@ -52,7 +54,9 @@ public final class ControllerElector {
   /** The controller epoch that this broker tried to claim in its latest election attempt. */
   private int candidateEpoch = -1;
 
-  /** The ID and session of the controller if it is another broker. */
+  /**
+   * The broker ID and ZooKeeper session ID of the current controller, if that is another broker.
+   */
   private int otherControllerId = -1;
 
   private long otherControllerSession;
@@ -128,8 +132,8 @@ public final class ControllerElector {
     if (controllerId != otherControllerId) {
       return;
     }
-    // Delete only the dead controller's own znode, identified by its session, because a healthy
-    // controller may be elected before the reads return.
+    // Delete /controller only if the dead controller's session still owns it, because a healthy
+    // controller may be elected in the meantime.
     deleteControllerZnodeIfOwnedBy(otherControllerSession, "broker " + controllerId + " is down");
   }
 
@@ -221,8 +225,8 @@ public final class ControllerElector {
             if (epoch != null && epoch == candidateEpoch) {
               becomeController(epoch, result.get().stat().version());
             } else {
-              // /controller_epoch does not hold the epoch that this broker claimed, and may belong
-              // to a controller that was elected later. Force a new election.
+              // /controller_epoch no longer holds the epoch that this broker wrote, so another
+              // controller may have been elected since. Force a new election.
               deleteControllerZnodeIfOwnedBy(
                   znodes.sessionId(),
                   "/controller_epoch is "

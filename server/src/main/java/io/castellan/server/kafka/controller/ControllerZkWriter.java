@@ -35,7 +35,7 @@ final class ControllerZkWriter {
    */
   private static final int PARTITIONS_PER_MULTI = 500;
 
-  /** Receives the results of the writes. */
+  /** Receives the results of the controller's ZooKeeper writes. */
   interface ResultListener {
     /**
      * Called with the new znode versions of the partition states that were written successfully.
@@ -48,7 +48,10 @@ final class ControllerZkWriter {
      */
     void onStateConflict(TopicPartition topicPartition);
 
-    /** Called with the new version of a written assignment, or -1 on a conflict. */
+    /**
+     * Called after a write of a topic's replica assignment, with the znode's new version, or with
+     * -1 on a version conflict.
+     */
     void onTopicWritten(String topic, int version);
 
     /** Called when an assignment exceeds ZooKeeper's size limit. */

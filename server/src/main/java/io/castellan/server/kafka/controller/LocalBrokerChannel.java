@@ -88,14 +88,17 @@ public final class LocalBrokerChannel {
     return image.get();
   }
 
-  /** Publishes a change immediately, ahead of those that wait for the local replicas. */
+  /**
+   * Publishes a metadata change immediately, ahead of queued changes that the local replicas must
+   * apply first.
+   */
   void publishNow(ClusterDelta delta) {
     publish.accept(delta);
   }
 
   /**
-   * Applies the output's LeaderAndIsr updates to this broker's replicas, then publishes the
-   * output's metadata change.
+   * Applies the LeaderAndIsr updates of a controller event to this broker's replicas, then
+   * publishes the event's metadata change.
    */
   void applyAndPublish(ControllerEventEffects output, ResponseListener listener) {
     List<LeaderAndIsrUpdate> localStates =
@@ -118,7 +121,7 @@ public final class LocalBrokerChannel {
     publishReady();
   }
 
-  /** Stops the replicas that an output removes from this broker. */
+  /** Executes the StopReplica instructions of a controller event that apply to this broker. */
   void stopReplicas(ControllerEventEffects output, ResponseListener listener) {
     for (StopReplica stop : output.stopReplicas()) {
       if (stop.brokerId() == brokerId) {

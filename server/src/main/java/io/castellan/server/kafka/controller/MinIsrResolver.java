@@ -18,7 +18,8 @@ final class MinIsrResolver {
   private MinIsrResolver() {}
 
   /**
-   * Returns the smallest value that any of these brokers would apply.
+   * Returns the smallest {@code min.insync.replicas} that any of the given brokers would apply to
+   * the topic.
    *
    * @param replicas the leader candidates; if there are none and the topic has no override, the
    *     result is 1

@@ -31,7 +31,7 @@ final class PartitionElectionMetricsRecorder {
     this.stats = stats;
   }
 
-  /** Starts tracking leader changes that are about to be written. */
+  /** Starts timing leader elections whose results are about to be written to ZooKeeper. */
   void onElectionsStarted(List<NewLeader> leaders, long nowNanos) {
     for (NewLeader leader : leaders) {
       pending.put(
@@ -69,9 +69,9 @@ final class PartitionElectionMetricsRecorder {
   }
 
   /**
-   * Handles a version conflict on a partition state write. The election still counts if ZooKeeper
-   * holds the elected leader, which happens when the write succeeded and only its response was
-   * lost.
+   * Handles a version conflict on a partition state write. The election is still counted in the
+   * metrics if the znode already names the elected leader. That happens when the write succeeded
+   * and only its response was lost.
    */
   void onConflict(TopicPartition partition, int leader, long nowNanos) {
     PendingElection election = pending.get(partition);

@@ -7,8 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the operations that the controller cannot finish, with a remedy. Logs when they change and
- * every few minutes while they last. Owned by the controller lane.
+ * Logs the operations that the controller cannot finish, with a remedy. The log is repeated
+ * whenever the set of stalled operations changes, and otherwise every few minutes. Owned by the
+ * controller lane.
  */
 final class StalledControllerOperationLogger {
   /** The interval at which {@link #report} should be called. */

@@ -93,11 +93,13 @@ class BrokerConfigLayersTest {
   }
 
   /**
-   * If the restrictions in server.properties did not apply, a dynamically added provider could read
-   * files that the statically configured provider may not.
+   * The allowed paths of a config provider in server.properties must also restrict providers that
+   * are added dynamically. Otherwise a client that may alter configs could add a provider that
+   * reads any file.
    */
   @Test
-  void staticProviderRestrictionsApplyToDynamicConfig(@TempDir Path directory) throws Exception {
+  void allowedPathsFromServerPropertiesAlsoRestrictDynamicConfigProviders(@TempDir Path directory)
+      throws Exception {
     Path allowedDir = Files.createDirectory(directory.resolve("open"));
     Files.writeString(allowedDir.resolve("values"), "days=5");
     Files.writeString(directory.resolve("values"), "days=5");

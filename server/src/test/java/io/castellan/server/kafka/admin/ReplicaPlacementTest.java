@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 final class ReplicaPlacementTest {
   @Test
-  void assignsRoundRobinWithIncreasingShift() throws Exception {
+  void assignsLeadersRoundRobinAndVariesFollowersBetweenRounds() throws Exception {
     assertEquals(
         "{0=[0, 1], 1=[1, 2], 2=[2, 0], 3=[0, 2], 4=[1, 0], 5=[2, 1]}",
         ReplicaPlacement.place(brokers("", "", ""), 0, 6, 2, 0, 0).toString());

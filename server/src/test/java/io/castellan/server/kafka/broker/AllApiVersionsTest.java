@@ -146,9 +146,9 @@ class AllApiVersionsTest {
   }
 
   /**
-   * The expected list covers every request that clients from 0.8 to 4.4 and ZooKeeper-mode brokers
-   * send. It excludes KRaft-only APIs, Envelope, which ZooKeeper-mode brokers list but never
-   * handle, and telemetry, which needs the metrics port.
+   * The expected list covers every request sent by clients from 0.8 to 4.4 and by ZooKeeper-mode
+   * brokers. It omits the KRaft-only APIs. It also omits Envelope, which ZooKeeper-mode brokers
+   * list but never handle, and the telemetry APIs, which need the metrics port.
    */
   @Test
   void advertisesEveryApiThatSupportedClientsUse() throws IOException {
@@ -343,7 +343,8 @@ class AllApiVersionsTest {
   }
 
   /**
-   * A string that can be decoded but not encoded again would crash a lane, and with it the broker.
+   * A string with invalid UTF-8 must be rejected on arrival. If it were accepted, encoding it again
+   * later could throw on a lane and stop the broker.
    */
   @Test
   void invalidUtf8StringClosesOnlyItsConnection() throws IOException {

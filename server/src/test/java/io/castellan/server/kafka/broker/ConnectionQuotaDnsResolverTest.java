@@ -39,7 +39,7 @@ class ConnectionQuotaDnsResolverTest {
   }
 
   @Test
-  void settingHostQuotaAgainRepeatsDnsLookup() throws Exception {
+  void updatingConnectionQuotaResolvesItsHostNameAgain() throws Exception {
     InetAddress before = InetAddress.getByAddress(new byte[] {10, 0, 0, 1});
     InetAddress after = InetAddress.getByAddress(new byte[] {10, 0, 0, 2});
     dns.put("build", before);

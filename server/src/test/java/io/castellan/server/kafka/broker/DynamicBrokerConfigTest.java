@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 class DynamicBrokerConfigTest {
   private static final String THREADS = "num.recovery.threads.per.data.dir";
 
-  /** At startup the logs are opened before the broker joins the cluster. */
+  /**
+   * At startup the logs are opened before the broker receives cluster metadata, so it must read its
+   * dynamic config directly from ZooKeeper.
+   */
   @Test
   void loadsDynamicConfigBeforeLogsAreOpened(@TempDir Path dir) throws Exception {
     try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
@@ -34,8 +37,9 @@ class DynamicBrokerConfigTest {
   }
 
   /**
-   * If the broker fell back to the default retention of one week, it would delete data that is
-   * configured to be kept forever.
+   * The retention time comes from a config provider's file, which is missing. If the broker started
+   * anyway with the default retention of one week, it would delete data that is configured to be
+   * kept forever.
    */
   @Test
   void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {

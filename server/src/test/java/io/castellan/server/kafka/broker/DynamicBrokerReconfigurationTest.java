@@ -85,7 +85,7 @@ class DynamicBrokerReconfigurationTest {
 
   /** Other tools also write to ZooKeeper and may not validate values. */
   @Test
-  void skipsInvalidValuesInZooKeeper() throws Exception {
+  void invalidDynamicConfigValueInZooKeeperIsIgnoredWhileValidValuesApply() throws Exception {
     byte[] damaged =
         "{\"version\":1,\"config\":{\"log.retention.ms\":\"7d\",\"message.max.bytes\":\"500\"}}"
             .getBytes(StandardCharsets.UTF_8);

@@ -114,8 +114,8 @@ class DynamicListenerReconfigurationTest {
   }
 
   /**
-   * When a listener is removed and added again in quick succession, the broker may read only the
-   * final config. The effect must be the same as for two separate changes.
+   * When a listener is removed and quickly added again with another protocol, the broker may see
+   * only the final config. It must still close the old connections and reopen the port.
    */
   @Test
   void changingListenerProtocolInOneUpdateClosesConnectionsAndReopensPort() throws Exception {

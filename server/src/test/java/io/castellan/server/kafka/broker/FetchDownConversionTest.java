@@ -105,7 +105,7 @@ class FetchDownConversionTest {
   }
 
   @Test
-  void messageOverFetchLimitIsReturnedInFullOnlyFromFetchV3() throws Exception {
+  void oversizedMessageIsTruncatedBeforeFetchV3AndReturnedWholeInV3() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.NONE, 0, 3, 5000);
     for (int version = 0; version < 3; version++) {
@@ -116,7 +116,7 @@ class FetchDownConversionTest {
   }
 
   @Test
-  void oldFetchReturnsBatchesUpToFirstZstdBatchAndThenFails() throws Exception {
+  void oldFetchVersionFailsWithUnsupportedCompressionOnReachingZstdBatch() throws Exception {
     broker.createTopic("t", 1, Map.of());
     produce(CompressionType.GZIP, 0, 4, 10);
     produce(CompressionType.ZSTD, 4, 4, 10);

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests {@code fetch.min.bytes}. Every fetch may wait for ten minutes, so a fetch that waits
- * wrongly fails with the client's timeout.
+ * Tests {@code fetch.min.bytes}. Every fetch has a maximum wait of ten minutes, so if the broker
+ * delays a fetch that it should complete, the test client times out.
  */
 class FetchMinBytesTest {
   private static final int BATCH_BYTES = 1070;

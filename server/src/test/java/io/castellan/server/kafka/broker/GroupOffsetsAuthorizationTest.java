@@ -46,8 +46,10 @@ class GroupOffsetsAuthorizationTest {
   @TempDir Path dir;
 
   @Test
-  @SuppressWarnings("removal") // The ConsumerGroupMetadata constructor avoids running a consumer.
-  void offsetFetchHidesPendingTransactionalOffset() throws Exception {
+  // The deprecated ConsumerGroupMetadata constructor lets the test commit offsets without starting
+  // a consumer.
+  @SuppressWarnings("removal")
+  void offsetFetchDoesNotRevealPendingTransactionalOffsetOfUnauthorizedTopic() throws Exception {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, BROKER_CONFIG);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         KafkaProducer<byte[], byte[]> producer =

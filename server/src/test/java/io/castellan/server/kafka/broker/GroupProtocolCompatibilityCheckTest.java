@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tests whether new groups are allowed as another broker starts, reports its API versions and
- * stops.
+ * Tests the check that allows the new group protocols only if the other brokers support them. A
+ * fake broker starts, reports its API versions and stops.
  */
 class GroupProtocolCompatibilityCheckTest {
   private static final short UPDATE_METADATA = 6;
@@ -78,7 +78,7 @@ class GroupProtocolCompatibilityCheckTest {
   }
 
   @Test
-  void singleBrokerAllowsNewGroups() {
+  void singleBrokerClusterAllowsNewGroupProtocols() {
     assertEquals(ErrorCode.NONE, compatibilityCheck.checkNewGroup());
   }
 
@@ -93,7 +93,7 @@ class GroupProtocolCompatibilityCheckTest {
   }
 
   @Test
-  void oldBrokerBlocksNewGroupsEvenWhileDown() throws Exception {
+  void kafka27BrokerBlocksNewGroupProtocolsEvenWhileOffline() throws Exception {
     setOffsetsReplicas(0, 1);
     setLiveBrokers(1, 7);
     respondAndAwait(VERSION_IN_2_7, ErrorCode.UNSUPPORTED_VERSION);
@@ -108,7 +108,7 @@ class GroupProtocolCompatibilityCheckTest {
   }
 
   @Test
-  void downBrokerStopsBlockingNewGroupsOnceItHasNoOffsetsTopicReplicas() throws Exception {
+  void offlineBrokerWithoutOffsetsTopicReplicasDoesNotBlockNewGroupProtocols() throws Exception {
     setOffsetsReplicas(0, 1);
     // Broker 1 has never been probed, so its version is unknown.
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, drainAndCheckNewGroup());
@@ -118,7 +118,7 @@ class GroupProtocolCompatibilityCheckTest {
   }
 
   @Test
-  void warnsOnceAboutBrokerWithoutShareSupportAfterShareStateTopicIsCreated() throws Exception {
+  void warnsOnceIfBrokerWithoutShareGroupSupportHostsShareStateTopic() throws Exception {
     Logger logger = (Logger) LoggerFactory.getLogger(GroupProtocolCompatibilityCheck.class);
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.start();
@@ -181,7 +181,10 @@ class GroupProtocolCompatibilityCheckTest {
     return compatibilityCheck.checkNewGroup();
   }
 
-  /** Marks broker 0 as live, and also the other broker unless its ID is 0. */
+  /**
+   * Sets the live brokers to broker 0 and the broker with ID {@code other}. Passing 0 leaves only
+   * broker 0.
+   */
   private void setLiveBrokers(int other, long epoch) {
     TreeMap<Integer, BrokerImage> brokers = new TreeMap<>();
     for (int id : new int[] {0, other}) {

@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a follower is notified promptly of changes to idle partitions, which its incremental
- * fetches skip. The periodic full scan that a real broker runs is disabled here.
+ * Tests that a follower promptly learns of changes to idle partitions, although the leader skips
+ * such partitions in incremental fetches. A real broker also rescans all partitions periodically;
+ * this test disables that scan.
  */
 class IdlePartitionReplicationTest {
   private static final int FOLLOWER = 9;
@@ -31,7 +32,7 @@ class IdlePartitionReplicationTest {
   private int epoch;
 
   @Test
-  void followerLearnsOfNewRecordsHighWatermarkAndLogStartOffset() throws Exception {
+  void incrementalFetchOfIdlePartitionReturnsNewRecordsAndOffsetChanges() throws Exception {
     try (NoZooKeeperTestBroker broker = new NoZooKeeperTestBroker(dir);
         RawKafkaClient client = new RawKafkaClient(broker.address())) {
       broker.createTopic("t", 3, List.of(NoZooKeeperTestBroker.BROKER, FOLLOWER), Map.of());

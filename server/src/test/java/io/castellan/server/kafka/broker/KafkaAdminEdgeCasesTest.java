@@ -67,8 +67,8 @@ class KafkaAdminEdgeCasesTest {
   }
 
   /**
-   * ZooKeeper closes the connection on an oversized request, which would fail all other pending
-   * operations.
+   * The broker must not send an oversized write to ZooKeeper. ZooKeeper would close the connection,
+   * which fails all other pending operations.
    */
   @Test
   void rejectsTopicTooLargeForZnodeAndKeepsServing() throws Exception {

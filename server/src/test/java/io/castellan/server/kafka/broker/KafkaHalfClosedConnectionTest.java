@@ -86,7 +86,7 @@ class KafkaHalfClosedConnectionTest {
     openClient.sendAndReceive(
         Produce.Response.class, ApiKey.PRODUCE, 9, produce(topic, 1, 900_000));
     int large = 8;
-    // This exceeds the broker's limit on in-flight requests per connection.
+    // This many delayed fetches exceed the broker's limit on in-flight requests per connection.
     int waiting = 40;
     ByteArrayOutputStream requests = new ByteArrayOutputStream();
     for (int i = 0; i < large + waiting; i++) {

@@ -54,8 +54,8 @@ class KafkaRequestLimitsTest {
   private static final String TOPIC = SampleKafkaRequests.TOPIC;
 
   /**
-   * The APIs that this test skips, because their limits cannot be lowered and their sample requests
-   * would fence the controller.
+   * The control plane APIs, which this test skips. Their request size limits cannot be lowered for
+   * testing, and their sample requests would fence the running controller.
    */
   private static final Set<ApiKey> CONTROL_PLANE =
       Set.of(
@@ -66,8 +66,9 @@ class KafkaRequestLimitsTest {
           ApiKey.CONTROLLED_SHUTDOWN);
 
   /**
-   * The APIs whose large requests may reach the limit on response size or on the number of changes
-   * before the limit on entries. The broker then closes the connection without an error code.
+   * The APIs for which a large request may hit another limit (on response size or on the number of
+   * changes) before it hits the limit on array entries. The broker then closes the connection
+   * instead of returning an error code.
    */
   private static final Set<ApiKey> MAY_REACH_OTHER_LIMITS =
       Set.of(

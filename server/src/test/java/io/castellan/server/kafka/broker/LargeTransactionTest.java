@@ -155,7 +155,7 @@ class LargeTransactionTest {
     producer.flush();
   }
 
-  /** Returns the number of partitions at each last stable offset. */
+  /** Returns a map from each last stable offset to the number of partitions that have it. */
   private static Map<Long, Integer> lastStableOffsetCounts(Admin admin) throws Exception {
     Map<TopicPartition, OffsetSpec> specs = new HashMap<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {

@@ -97,7 +97,8 @@ class MalformedKafkaRequestTest {
   void failedProduceWithAcksZeroClosesConnection() throws Exception {
     broker.createTopic("t", 1, Map.of());
     ByteBuffer body = ByteBuffer.allocate(200);
-    // A null transactional ID, acks=0 and the timeout.
+    // Write the first Produce request fields: a null transactional ID, acks=0 and a timeout of 1000
+    // ms.
     body.putShort((short) -1).putShort((short) 0).putInt(1000);
     body.putInt(1).putShort((short) 1).put((byte) 't').putInt(1).putInt(0);
     // The records field holds 70 zero bytes, which are not a valid batch.
@@ -112,7 +113,7 @@ class MalformedKafkaRequestTest {
     body.putShort((short) 1).putInt(1000);
     body.putInt(1).putShort((short) 1).put((byte) 't').putInt(1).putInt(0);
     byte[] legacy = new byte[70];
-    legacy[11] = 58; // one message with magic 1 and no valid checksum
+    legacy[11] = 58; // Build one legacy message with magic 1 and an invalid checksum.
     legacy[16] = 1;
     body.putInt(legacy.length).put(legacy).flip();
     send(request(PRODUCE, 2, 10, body));

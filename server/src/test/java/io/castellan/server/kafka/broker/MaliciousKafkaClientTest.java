@@ -36,8 +36,8 @@ class MaliciousKafkaClientTest {
   private static final int LENGTH_BYTES = 4;
 
   /**
-   * The API key, version and correlation ID are not mutated, because such requests would be
-   * rejected before the body is parsed.
+   * The position of the first byte that the test may corrupt. The API key, version and correlation
+   * ID are left intact, so that the broker does not reject the request before parsing its body.
    */
   private static final int FIRST_MUTABLE_BYTE = LENGTH_BYTES + 8;
 
@@ -87,8 +87,8 @@ class MaliciousKafkaClientTest {
   }
 
   /**
-   * Sends a frame and returns whether a response arrived before the timeout. A delayed response or
-   * a closed connection is also valid.
+   * Sends a frame and returns whether a response arrived before the timeout. A timeout or a closed
+   * connection returns false and does not fail the test.
    */
   private boolean sendAndCheckResponse(byte[] frame) throws IOException {
     try (Socket socket = new Socket(broker.address().getAddress(), broker.address().getPort())) {

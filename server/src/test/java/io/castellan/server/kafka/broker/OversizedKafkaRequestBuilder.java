@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /** Builds very large requests for any API by filling one array of a sample request. */
 final class OversizedKafkaRequestBuilder {
   /**
-   * One array of a request that can be filled.
+   * An array field of a request, which a test fills with many entries to make the request
+   * oversized.
    *
    * @param path the fields that lead to the array, through the first element of each outer array
    */
@@ -136,8 +137,8 @@ final class OversizedKafkaRequestBuilder {
   }
 
   /**
-   * Returns a deep copy of a value. If {@code variant} is not negative, it is added to the first
-   * string or int32 field to make the copy unique.
+   * Returns a deep copy of a request field's value. A non-negative {@code variant} makes the copy
+   * unique: the number is mixed into the copy's first string or int32 field.
    */
   private static @Nullable Object copy(FieldType type, @Nullable Object value, int variant) {
     if (type instanceof FieldType.Struct struct && value != null) {

@@ -85,7 +85,7 @@ class PageCacheMissFetchTest {
   }
 
   @Test
-  void cachedPartitionCannotUseFetchBytesNeededByEarlierUncachedPartition() throws Exception {
+  void fetchMaxBytesIsSpentInPartitionOrderEvenAfterPageCacheMiss() throws Exception {
     restart();
     produce(1);
     List<Fetch.Response.PartitionData> response = sendAndReceive(fetch(1, 0, 1, 0, BATCHES));
@@ -138,8 +138,8 @@ class PageCacheMissFetchTest {
   }
 
   /**
-   * The segment file is zeroed while the read lane is blocked, so a read on the event loop would
-   * return invalid data.
+   * The test blocks the disk read thread and temporarily fills the segment file with zeros. If the
+   * event loop read the file itself, the fetch would return those zeros.
    */
   @Test
   void eventLoopDoesNotReadUncachedDataFromDisk() throws Exception {

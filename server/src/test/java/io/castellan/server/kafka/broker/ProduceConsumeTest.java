@@ -118,11 +118,11 @@ class ProduceConsumeTest {
   }
 
   /**
-   * A fetch returns data from one segment only. More data follows that segment, so the fetch must
-   * not wait for its minimum size.
+   * A fetch returns data from one segment only. If later segments exist, more data is already
+   * available, so the fetch must not wait for {@code fetch.min.bytes}.
    */
   @Test
-  void fetchFromOldSegmentDoesNotWaitForMinBytes() throws Exception {
+  void fetchFromNonActiveSegmentDoesNotWaitForMinBytes() throws Exception {
     broker.createTopic("t", 1, Map.of("segment.bytes", "100"));
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of());
         KafkaConsumer<byte[], byte[]> consumer =
@@ -140,8 +140,8 @@ class ProduceConsumeTest {
       consumer.assign(partitions("t", 1));
       consumer.seekToBeginning(partitions("t", 1));
       assertEquals("8", text(read(consumer, 9).get(8).value()));
-      // The fetch of the last segment does wait for its minimum size, so close without waiting for
-      // it.
+      // The consumer's fetch of the last segment is still waiting for fetch.min.bytes, so close
+      // without waiting for it.
       consumer.close(CloseOptions.timeout(Duration.ZERO));
     }
   }

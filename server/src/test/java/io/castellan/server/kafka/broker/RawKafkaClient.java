@@ -76,8 +76,8 @@ final class RawKafkaClient implements AutoCloseable {
   }
 
   /**
-   * Sends a request that already has only the fields of its version, which is faster for a large
-   * one.
+   * Sends a request without first removing the fields that its API version lacks, which is faster
+   * for a large request. The request must not use such fields.
    */
   int sendAsIs(ApiKey api, int version, Record request) throws IOException {
     socket.getOutputStream().write(write(api, version, "wire-client", request));

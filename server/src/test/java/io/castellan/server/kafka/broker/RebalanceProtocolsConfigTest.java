@@ -32,11 +32,12 @@ class RebalanceProtocolsConfigTest {
   }
 
   /**
-   * Kafka 4's default value of this config does not list share groups, and some operators set that
-   * value explicitly. Share groups must stay enabled for them.
+   * In Kafka 4, the default of {@code group.coordinator.rebalance.protocols} does not list share
+   * groups. Some operators copy that default into their config, and share groups must stay enabled
+   * for them.
    */
   @Test
-  void settingKafka4DefaultValueExplicitlyEnablesAllGroupProtocols(@TempDir Path root)
+  void listingClassicConsumerAndStreamsProtocolsAdvertisesAllGroupApis(@TempDir Path root)
       throws Exception {
     assertEquals(NEW_GROUP_APIS, advertisedApis(root, "classic,consumer,streams"));
   }

@@ -50,7 +50,9 @@ class RecreatedTopicTest {
     }
   }
 
-  /** Retries the creation, because the name becomes available shortly after the deletion. */
+  /**
+   * Creates the topic, retrying while a deleted topic with the same name is still being removed.
+   */
   private static void create(Admin admin) throws Exception {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (true) {

@@ -67,7 +67,10 @@ class RegexSubscriptionResolverTest {
     assertFalse(resolver.isValid("a".repeat(40_000)));
   }
 
-  /** Lanes have small stacks, and an uncaught error on a lane stops the process. */
+  /**
+   * A deeply nested regex must not overflow the stack. Lanes have small stacks, and an uncaught
+   * error on a lane stops the process.
+   */
   @Test
   void rejectsRegexWithDeeplyNestedParentheses() throws InterruptedException {
     RegexSubscriptionResolver resolver = resolverFor();
@@ -126,11 +129,11 @@ class RegexSubscriptionResolverTest {
   }
 
   /**
-   * Other tasks share the executor, so a search over many expressions and topics must run in
-   * several slices.
+   * Other tasks share the executor, so matching many regular expressions against many topics must
+   * be split into several short tasks.
    */
   @Test
-  void yieldsExecutorDuringLongSearch() {
+  void longRegexMatchingIsSplitIntoSeveralExecutorTasks() {
     String[] topics = IntStream.range(0, 2_000).mapToObj(i -> "topic-" + i).toArray(String[]::new);
     Set<String> regexes = new HashSet<>();
     for (int i = 0; i < 50; i++) {
@@ -150,7 +153,7 @@ class RegexSubscriptionResolverTest {
    * checked yet.
    */
   @Test
-  void omitsUnfinishedRegexesFromResult() {
+  void omitsRegexesFromResultIfTimeLimitExpiresBeforeTheyAreResolved() {
     stepNanos = TimeUnit.MILLISECONDS.toNanos(100);
     String[] topics = IntStream.range(0, 150).mapToObj(i -> "t" + i).toArray(String[]::new);
     resolverFor(topics).resolve("g", List.of("t1", "t.*", "t2"), topic -> true);
@@ -162,7 +165,7 @@ class RegexSubscriptionResolverTest {
   }
 
   @Test
-  void processPauseDoesNotExhaustTimeBudget() {
+  void jvmPauseDoesNotCountAgainstRegexMatchingTimeLimit() {
     resolverFor("t1", "t2").resolve("g", List.of("t.*"), topic -> true);
     stepNanos = TimeUnit.SECONDS.toNanos(11);
     while (!tasks.isEmpty()) {
@@ -173,7 +176,7 @@ class RegexSubscriptionResolverTest {
   }
 
   @Test
-  void matchesBacktrackingProneRegexesWithinOneTimeSlice() {
+  void pathologicalRegexesAreMatchedWithoutExponentialBacktracking() {
     resolverFor("a".repeat(200) + "b").resolve("g", Set.of("(a*)*c", "(a|aa)+$"), topic -> true);
     tasks.remove().run();
 

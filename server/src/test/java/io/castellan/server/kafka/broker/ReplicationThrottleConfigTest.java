@@ -42,7 +42,7 @@ class ReplicationThrottleConfigTest {
    * reassignment tool lists all throttled replicas in a single config value.
    */
   @Test
-  void checksTwentyThousandThrottledReplicasQuickly() {
+  void lookupInThrottledReplicasListIsFastWithTwentyThousandPartitions() {
     int partitions = 20_000;
     setThrottledReplicas(
         IntStream.range(0, partitions)

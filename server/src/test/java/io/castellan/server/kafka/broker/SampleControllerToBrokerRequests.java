@@ -74,8 +74,8 @@ final class SampleControllerToBrokerRequests {
   }
 
   /**
-   * Returns only stale requests, because an accepted one would change the metadata that other tests
-   * see.
+   * Returns UpdateMetadata requests with a stale controller epoch or broker epoch. A request that
+   * the broker accepted would change the metadata that other tests see.
    */
   static List<UpdateMetadata.Request> updateMetadata() {
     return List.of(

@@ -77,7 +77,7 @@ class ShareGroupLimitsTest {
   }
 
   @Test
-  void shareSessionOverLimitIsAcceptedOnceAnotherSessionEnds() throws Exception {
+  void newShareSessionIsRejectedAtSessionLimitUntilAnotherSessionCloses() throws Exception {
     assertEquals(ErrorCode.NONE, fetch("a", INITIAL_EPOCH));
     assertEquals(ErrorCode.SHARE_SESSION_LIMIT_REACHED, fetch("b", INITIAL_EPOCH));
     assertEquals(ErrorCode.NONE, fetch("a", INITIAL_EPOCH));

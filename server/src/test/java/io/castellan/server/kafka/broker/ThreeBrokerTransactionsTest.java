@@ -91,7 +91,10 @@ class ThreeBrokerTransactionsTest {
     }
   }
 
-  /** Begins a transaction, produces records in it, and returns the offset that it commits. */
+  /**
+   * Begins a transaction, produces records in it, and adds a consumer offset commit to it. Returns
+   * that offset.
+   */
   private OffsetAndMetadata begin(
       KafkaProducer<Integer, Integer> producer, ConsumerGroupMetadata group, Set<Integer> numbers)
       throws Exception {

@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TopicsWithoutIdsTest {
 
   @Test
-  void recentProducerWritesByTopicNameWhenTopicsHaveNoIds(@TempDir Path root) throws Exception {
+  void producerCanWriteWhenInterBrokerProtocolPredatesTopicIds(@TempDir Path root)
+      throws Exception {
     try (SingleBrokerTestCluster broker =
             new SingleBrokerTestCluster(root, Map.of("inter.broker.protocol.version", "2.7"));
         KafkaProducer<String, String> producer =
@@ -45,7 +46,8 @@ class TopicsWithoutIdsTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"2.7", "3.3"})
-  void consumerGroupProtocolIsDisabled(String protocol, @TempDir Path root) throws Exception {
+  void consumerGroupProtocolIsUnsupportedWithOldInterBrokerProtocol(
+      String protocol, @TempDir Path root) throws Exception {
     try (SingleBrokerTestCluster broker =
             new SingleBrokerTestCluster(root, Map.of("inter.broker.protocol.version", protocol));
         KafkaConsumer<String, String> consumer =

@@ -41,7 +41,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void isReelectedAfterControllerZnodeIsDeleted() throws Exception {
+  void brokerIsReelectedControllerAfterControllerZnodeIsDeleted() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     delete("/controller");
     awaitExistsResult("/controller", KeeperError.OK);
@@ -56,15 +56,15 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void controllerResignsAndIsReelectedWhenItsWriteFailsEpochCheck() throws Exception {
+  void controllerResignsAndIsReelectedAfterZooKeeperWriteWithStaleEpoch() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     CompletableFuture<KeeperError> raised = new CompletableFuture<>();
     toolClient.setData(
         "/controller_epoch", bytes("41"), -1, result -> raised.complete(result.error()));
     assertEquals(KeeperError.OK, raised.get(10, TimeUnit.SECONDS));
     assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
-    // The controller's write is fenced. The broker still owns /controller, but must win a new
-    // epoch.
+    // The test changed /controller_epoch, so the controller's next write fails its epoch check. The
+    // broker still owns /controller, but must be re-elected with a new epoch.
     awaitImage(broker, current -> leads(current, "t", 0));
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":42"));
   }

@@ -156,8 +156,8 @@ public abstract class BrokerMembershipTestBase {
   }
 
   /**
-   * Replaces an entity's config and returns the error name, or {@code overtaken} on a version
-   * conflict.
+   * Replaces an entity's config in ZooKeeper. Returns the name of the resulting error code, or the
+   * string {@code overtaken} if another writer changed the znode first.
    */
   public static String replace(
       BrokerLifecycle broker,
@@ -272,8 +272,9 @@ public abstract class BrokerMembershipTestBase {
   }
 
   /**
-   * Records controller requests and completes them asynchronously. Like real replicas, it rejects a
-   * leader epoch that is not newer as stale.
+   * A fake for the broker's replicas that records controller requests and completes them
+   * asynchronously. Like real replicas, it rejects a partition state as stale unless its leader
+   * epoch is higher than the previous one.
    */
   public static final class RecordingStateChangeApplier implements ReplicaStateChangeApplier {
     private final BlockingQueue<LeaderAndIsrState> received = new LinkedBlockingQueue<>();

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 /** Tests a broker that is re-elected as controller. */
 final class ControllerLifecycleTest extends BrokerMembershipTestBase {
   /**
-   * Writes from an earlier epoch can still be in flight, for example while a large topic is
-   * deleted.
+   * ZooKeeper writes from an earlier controller epoch can still be in flight after a re-election,
+   * for example while a large topic is deleted.
    */
   @Test
   void rejectedWriteFromEarlierEpochDoesNotMakeReelectedControllerResign() throws Exception {

@@ -56,7 +56,7 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void corruptFeatureZnodeDoesNotPreventJoining() throws Exception {
+  void corruptFeatureZnodeDoesNotPreventBrokerFromJoiningCluster() throws Exception {
     put("/feature", "{");
     BrokerLifecycle broker = joinedBroker("");
     assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
@@ -159,7 +159,7 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void corruptNotificationsDoNotBlockValidOnes() throws Exception {
+  void corruptNotificationZnodesDoNotBlockValidNotifications() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     awaitImage(broker, image -> leads(image, "t", 0));
@@ -201,7 +201,7 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
 
   /** Brokers would reject a controller whose epoch restarted from 0. */
   @Test
-  void continuesControllerEpochAfterEpochZnodeIsDeleted() throws Exception {
+  void controllerEpochKeepsIncreasingAfterEpochZnodeIsDeleted() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     delete("/controller");
     awaitContent("/controller_epoch", "2");

@@ -25,7 +25,7 @@ class MinIsrResolverTest {
    * lacks.
    */
   @Test
-  void usesSmallestMinIsrOfAnyReplicaDuringRollingConfigChange() {
+  void usesSmallestMinIsrWhenReplicaBrokersHaveDifferentConfigs() {
     assertEquals(1, resolve(MIN_ISR_2, MIN_ISR_1));
     assertEquals(2, resolve(MIN_ISR_2, MIN_ISR_2));
     assertEquals(1, resolve());

@@ -67,7 +67,9 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
     return lifecycle;
   }
 
-  /** Returns the stub for the broker's replicas. */
+  /**
+   * Returns the stub that stands in for the broker's replicas and accepts every controller request.
+   */
   public ReplicaStateChangeApplier stateChangeApplier() {
     return stateChangeApplier;
   }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class StalledControllerOperationLoggerTest {
   @Test
-  void logsOneLineForManyPartitionsAndRateLimitsRepeats() {
+  void logsOneRateLimitedWarningForManyLeaderlessPartitions() {
     List<StalledControllerOperation> stalls =
         List.of(
             new StalledControllerOperation(

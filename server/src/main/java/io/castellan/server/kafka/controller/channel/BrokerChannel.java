@@ -39,7 +39,8 @@ final class BrokerChannel {
   private BrokerLivenessProbe livenessProbe;
 
   /**
-   * Builds requests in the versions that the broker supports. Null until they have been negotiated.
+   * Builds requests in the API versions that the broker supports. Null until those versions have
+   * been negotiated.
    */
   private @Nullable ControllerToBrokerRequestBuilder requestBuilder;
 
@@ -75,7 +76,8 @@ final class BrokerChannel {
     return new BrokerLivenessProbe(
         client,
         lane,
-        // The grace period is finite, because an unreachable broker should not stay leader.
+        // Use a finite startup grace period, so that a broker that never responds is eventually
+        // reported as down and loses its leaderships.
         startupGraceMs,
         new BrokerLivenessProbe.LivenessListener() {
           @Override
@@ -197,8 +199,8 @@ final class BrokerChannel {
   /**
    * Sends a request and retries until it gets a response.
    *
-   * @param responseReader extracts a task for the lane from the response, which is valid only
-   *     during the call
+   * @param responseReader reads the response and returns a task to run on the lane; it must not
+   *     keep the response, which is valid only during the call
    */
   private <Q extends Record, R extends Record> void send(
       ControllerToBrokerQueue.QueuedRequest queued,

@@ -9,9 +9,10 @@ import io.castellan.server.lane.Lane;
 /**
  * Detects that a broker's process is down before its ZooKeeper session expires. Owned by a lane.
  *
- * <p>When a process is killed, its connections close at once and its host refuses new ones, while
- * its session lasts until the timeout. Detecting this moves leadership that much sooner. A false
- * positive is as harmless as a session expiry, because epochs fence a broker that is still alive.
+ * <p>When a process is killed, its connections close at once and its host refuses new ones, but its
+ * session lasts until the timeout. Detecting the refused connections lets the controller move
+ * leadership without waiting for that timeout. A false positive is as harmless as a session expiry,
+ * because epochs fence a broker that is still alive.
  */
 public final class BrokerLivenessProbe {
   /**
@@ -40,8 +41,8 @@ public final class BrokerLivenessProbe {
   private final LivenessListener listener;
 
   /**
-   * Until this time on {@link Lane#clock()}, refusals are ignored if the broker has never
-   * responded.
+   * The end of the startup grace period, on {@link Lane#clock()}. Until then, refused connections
+   * do not mark a broker as down if it has never responded.
    */
   private final long graceDeadlineMs;
 

@@ -52,7 +52,10 @@ final class ControllerContext {
     return dataLossSuspects;
   }
 
-  /** Returns the ISR size below which no replica of the partition acknowledges acks=all writes. */
+  /**
+   * Returns the partition's effective min.insync.replicas. If its brokers are configured
+   * differently, the smallest value is returned.
+   */
   int minIsr(ControllerPartitionState partition) {
     return config
         .minIsr()
@@ -87,8 +90,8 @@ final class ControllerContext {
   }
 
   /**
-   * Removes a broker that is gone, along with its failed replicas, which may be repaired when it
-   * returns.
+   * Removes a broker that is gone. Also forgets which of its replicas had failed, because they may
+   * be repaired by the time the broker returns.
    */
   void removeBroker(int broker) {
     failedReplicasByBroker.remove(broker);
@@ -106,8 +109,8 @@ final class ControllerContext {
   }
 
   /**
-   * Returns whether the controller manages the topic's partitions: the topic has started and is not
-   * marked for deletion.
+   * Returns whether the controller manages the topic's partitions. It does so once the topic has a
+   * topic ID or needs none, and until the topic is marked for deletion.
    */
   boolean isActive(ControllerTopicState topic) {
     return topic.started && !topic.deleting && !topicsToDelete.contains(topic.name);

@@ -28,7 +28,7 @@ public final class ControllerEventEffects {
       int brokerId, TopicPartition topicPartition, int leaderEpoch, boolean delete) {}
 
   /**
-   * A leader change made by one of the writes.
+   * A partition leader change made by one of the controller's ZooKeeper writes.
    *
    * @param unclean whether the new leader was outside the ISR and may lack records
    */
@@ -111,7 +111,7 @@ public final class ControllerEventEffects {
     rejectedIsrExpansions.add(partition);
   }
 
-  /** Completes this output by adding the changed topics to its metadata delta. */
+  /** Finishes building this event's effects by adding the changed topics to the metadata delta. */
   ControllerEventEffects build(ControllerContext context) {
     for (ControllerTopicState topic : changedTopics.values()) {
       if (topic.hasHadLeader() && !topic.deleting) {
@@ -155,7 +155,7 @@ public final class ControllerEventEffects {
     return writes;
   }
 
-  /** Returns the leader changes that the writes make. */
+  /** Returns the partition leader changes contained in this event's ZooKeeper writes. */
   public List<NewLeader> newLeaders() {
     return newLeaders;
   }
@@ -177,8 +177,8 @@ public final class ControllerEventEffects {
   }
 
   /**
-   * Returns the partitions that no longer have a write in flight, so that their waiters can
-   * proceed.
+   * Returns the partitions whose ZooKeeper writes have completed, so that operations waiting for
+   * those writes can proceed.
    */
   public List<TopicPartition> completedWrites() {
     return completedWrites;

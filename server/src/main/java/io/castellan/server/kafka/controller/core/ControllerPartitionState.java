@@ -33,7 +33,7 @@ final class ControllerPartitionState {
    */
   boolean changedByLeader;
 
-  /** Whether the pending state completes a reassignment. */
+  /** Whether the partition state being written to ZooKeeper completes a reassignment. */
   boolean completingReassignment;
 
   /** Whether the leader epoch must be bumped, for example because the assignment changed. */
@@ -62,8 +62,9 @@ final class ControllerPartitionState {
   @Nullable ElectionType requestedElection;
 
   /**
-   * The pending actions, such as an election or a leader epoch bump, that caused the partition
-   * state write in flight. Null if there is no write or the leader requested it.
+   * The actions, such as an election or a leader epoch bump, that the in-flight partition state
+   * write carries out. Null if no write is in flight, or if the write is an ISR change requested by
+   * the leader.
    */
   @Nullable WriteTriggers pendingTriggers;
 

@@ -82,8 +82,8 @@ public final class ControllerStateMachine {
   }
 
   /**
-   * Returns whether the partition has no write in flight. Completion is reported in {@link
-   * ControllerEventEffects#completedWrites()}.
+   * Returns whether the partition has no ZooKeeper write in flight. When a pending write completes,
+   * the partition appears in {@link ControllerEventEffects#completedWrites()}.
    */
   public boolean hasNoPendingWrite(TopicPartition topicPartition) {
     ControllerTopicState topic = context.topics.get(topicPartition.topic());
@@ -279,8 +279,8 @@ public final class ControllerStateMachine {
   }
 
   /**
-   * Handles a topic znode write that exceeded ZooKeeper's size limit. Its reassignments are
-   * dropped, and {@link #onTopicChanged} retries the other changes.
+   * Handles a topic znode write that exceeded ZooKeeper's size limit. The reassignments in that
+   * write are dropped, and {@link #onTopicChanged} retries its other changes.
    */
   public ControllerEventEffects onTopicZnodeTooLarge(String name) {
     return onTopic(
@@ -585,9 +585,9 @@ public final class ControllerStateMachine {
   }
 
   /**
-   * Starts managing a topic. Requests to brokers carry the topic ID, so a topic without one waits
-   * until it is assigned. A topic marked for deletion is not started, because that would recreate
-   * deleted replicas and make it visible to clients again.
+   * Starts managing a topic's partitions. If the topic needs a topic ID and has none, the ID is
+   * assigned first, because requests to brokers carry it. A topic marked for deletion is skipped,
+   * because starting it would recreate deleted replicas and make it visible to clients again.
    */
   private void startTopic(ControllerTopicState topic, ControllerEventEffects output) {
     if (context.topicsToDelete.contains(topic.name)) {

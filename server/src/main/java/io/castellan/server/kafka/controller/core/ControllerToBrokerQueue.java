@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
  * never sends stale data.
  *
  * <p>Requests are sent in rounds: the live brokers if they changed, then LeaderAndIsr,
- * UpdateMetadata and StopReplica. An update opens a new round if it must not overtake a queued
- * deletion of a log or topic with the same name.
+ * UpdateMetadata and StopReplica. If the deletion of a log or topic is queued, a later update for
+ * the same name starts a new round, so that it cannot overtake the deletion.
  *
  * <p>A newly registered broker first gets the full metadata, because clients may ask it for any
- * topic. It then gets all of its partition states in one request, because an Apache Kafka broker
- * checkpoints high watermarks after its first LeaderAndIsr, and partitions missing from it would
- * restart at 0. After a controller failover the broker already has these states, so they are resent
- * in batches and new updates do not wait for all of them.
+ * topic. It then gets all of its partition states in one request. This is because an Apache Kafka
+ * broker checkpoints high watermarks after its first LeaderAndIsr, and would reset the high
+ * watermark of any omitted partition to 0. After a controller failover the broker already has these
+ * states, so they are resent in batches and new updates do not wait for all of them.
  */
 public final class ControllerToBrokerQueue {
 
   /**
-   * Limits the new replicas per request, because creating logs is slow and the broker responds only
-   * after the last one.
+   * The maximum number of new replicas in one LeaderAndIsr request. Creating logs is slow, and the
+   * broker responds only after it has created all of them.
    */
   static final int MAX_NEW_REPLICAS_PER_REQUEST = 1000;
 
@@ -106,8 +106,8 @@ public final class ControllerToBrokerQueue {
     boolean metadataFirst;
 
     /**
-     * Whether it is the turn of a request that resends unchanged partition states. Such requests
-     * alternate with requests for real changes, so that they are not starved.
+     * Whether the next LeaderAndIsr request should resend unchanged partition states. Resends
+     * alternate with requests that carry changes, so that the resends are not starved.
      */
     boolean unchangedStatesDue;
 
@@ -125,7 +125,10 @@ public final class ControllerToBrokerQueue {
     lastRound().metadataFirst = true;
   }
 
-  /** Queues a partition state that the broker most likely has from the previous controller. */
+  /**
+   * Queues a partition state to resend after a controller failover. The broker has most likely
+   * already received this state from the previous controller.
+   */
   void addUnchangedState(LeaderAndIsrUpdate update) {
     lastRound().unchangedStates.put(update.topicPartition(), update);
   }

@@ -49,8 +49,8 @@ public final class ControllerToBrokerQueues {
     delta.removedTopics().forEach(topics::remove);
     delta.topics().values().forEach(this::addTopicUpdate);
     Map<Integer, BrokerImage> brokers = delta.brokers();
-    // When a controller has just been elected, the live brokers already have most of this state
-    // from the previous controller.
+    // When a controller has just been elected, the live brokers already have most partition states
+    // from the previous controller, so the states are queued as unchanged.
     boolean controllerStarting = liveBrokers.isEmpty();
     Set<Integer> newBrokers =
         brokers != null && !brokers.equals(liveBrokers)

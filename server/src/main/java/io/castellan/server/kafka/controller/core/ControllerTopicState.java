@@ -20,7 +20,9 @@ final class ControllerTopicState {
   /** Assignments not yet stored in ZooKeeper, by partition. */
   final SortedMap<Integer, TopicZnode.Assignment> pendingAssignments = new TreeMap<>();
 
-  /** The pending assignments included in the write in flight. */
+  /**
+   * The replica assignments, by partition, that are currently being written to the topic's znode.
+   */
   Map<Integer, TopicZnode.Assignment> assignmentsInFlight = Map.of();
 
   @Nullable Uuid id;
@@ -50,7 +52,7 @@ final class ControllerTopicState {
     addPartitions(znode);
   }
 
-  /** Adds the partitions that are not known yet. */
+  /** Adds the partitions that the topic's znode lists and the controller does not track yet. */
   void addPartitions(TopicZnode znode) {
     znode
         .partitions()
@@ -76,8 +78,9 @@ final class ControllerTopicState {
   }
 
   /**
-   * Returns whether a pending assignment removes replicas of the partition. The leader and ISR must
-   * not change in the meantime, or they could end up consisting of removed replicas only.
+   * Returns whether an assignment change that is not yet stored in ZooKeeper removes replicas of
+   * the partition. Until it is stored, the leader and ISR must not change, or the partition could
+   * end up with only removed replicas in its ISR.
    */
   boolean hasPendingReplicaRemoval(ControllerPartitionState partition) {
     TopicZnode.Assignment change = pendingAssignments.get(partition.topicPartition.partition());
@@ -93,7 +96,7 @@ final class ControllerTopicState {
     return new TopicZnode(assigned, id == null ? pendingId : id);
   }
 
-  /** Returns whether any partition has had a leader. */
+  /** Returns whether any partition of this topic has ever had a leader. */
   boolean hasHadLeader() {
     return partitions.values().stream().anyMatch(partition -> partition.state != null);
   }

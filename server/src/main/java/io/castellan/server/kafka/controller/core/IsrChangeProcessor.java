@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Processes ISR change requests from partition leaders. Part of the {@link ControllerStateMachine}.
  *
- * <p>A request is validated against the current state, written if valid, and then validated again.
- * A request that equals the current state succeeds regardless of who wrote that state, so lost
- * responses and lost writes need no bookkeeping.
+ * <p>A valid request is written to ZooKeeper and then processed a second time to produce the
+ * response. A request succeeds if the stored partition state already matches it, regardless of who
+ * wrote that state. Lost responses and lost writes therefore need no bookkeeping.
  */
 final class IsrChangeProcessor {
   private final ControllerContext context;
@@ -83,7 +83,9 @@ final class IsrChangeProcessor {
       PartitionStateZnode state) {
     if (request.leaderEpoch() > state.leaderEpoch()
         || request.partitionEpoch() > partition.version) {
-      return ErrorCode.NOT_CONTROLLER; // The leader has heard from a newer controller.
+      // The request has a newer epoch than this controller knows, so a newer controller must have
+      // been elected.
+      return ErrorCode.NOT_CONTROLLER;
     }
     if (request.leaderEpoch() < state.leaderEpoch()) {
       return ErrorCode.FENCED_LEADER_EPOCH;

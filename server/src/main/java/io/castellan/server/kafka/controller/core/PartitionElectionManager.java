@@ -38,7 +38,10 @@ public final class PartitionElectionManager {
     }
   }
 
-  /** Returns whether the current leader does not already satisfy this type of election. */
+  /**
+   * Returns whether an election is needed: a preferred election if the preferred replica is not the
+   * leader, and an unclean election if there is no leader.
+   */
   private static boolean isNeeded(ElectionType type, ControllerPartitionState partition) {
     PartitionStateZnode state = partition.state;
     return state != null
@@ -49,10 +52,11 @@ public final class PartitionElectionManager {
   }
 
   /**
-   * Returns the status of an election, before or after it is run.
+   * Returns the status of a partition's leader election as an error code. It can be called before
+   * or after the election is run.
    *
-   * @return {@code ELECTION_NOT_NEEDED} if the desired leader is in place; if the election put it
-   *     there, the caller reports {@code NONE} to the client
+   * @return {@code ELECTION_NOT_NEEDED} if the desired replica is the leader. If it became leader
+   *     through this election, the caller sends {@code NONE} to the client instead.
    */
   public ErrorCode electionStatus(ElectionType type, TopicPartition topicPartition) {
     ControllerPartitionState partition = context.find(topicPartition);
@@ -69,7 +73,10 @@ public final class PartitionElectionManager {
         : ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
   }
 
-  /** Returns all partitions whose current leader does not satisfy this type of election. */
+  /**
+   * Returns all partitions that need an election of this type: those not led by their preferred
+   * replica for a preferred election, and those without a leader for an unclean election.
+   */
   public List<TopicPartition> partitionsNeedingElection(ElectionType type) {
     return partitions(partition -> isNeeded(type, partition));
   }

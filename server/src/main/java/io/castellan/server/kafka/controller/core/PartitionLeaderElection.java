@@ -40,9 +40,9 @@ record PartitionLeaderElection(
   }
 
   /**
-   * Returns whether no rule would change the state: all ISR members are online and not shutting
-   * down, one of them leads, and there are no eligible leader replicas. This is the fast path for
-   * most partitions, all of which a new controller checks.
+   * Returns whether the partition needs neither an election nor an ISR change: all ISR members are
+   * online and not shutting down, one of them is the leader, and there are no eligible leader
+   * replicas. A new controller checks every partition, and most take this fast path.
    */
   boolean isStable(PartitionStateZnode state) {
     List<Integer> isr = state.isr();
@@ -82,12 +82,14 @@ record PartitionLeaderElection(
   }
 
   /**
-   * Removes the ISR members that may have lost records (KIP-966). If none is left, the eligible
-   * leader replicas take their place, because they have everything acknowledged with acks=all. They
-   * need not be online: waiting for them loses nothing, and an unclean election ends the wait.
+   * Removes the ISR members that may have lost records (KIP-966). If that would empty the ISR, the
+   * eligible leader replicas (ELR) become the ISR, because they have every record acknowledged with
+   * acks=all. Offline ELR members are included too: the partition then waits for them without
+   * losing data, unless an unclean election is run.
    *
    * @param dataLossSuspects the replicas that may have lost records
-   * @return the same instance if no replica can take their place
+   * @return the unchanged state if neither the ISR nor the ELR has a replica outside {@code
+   *     dataLossSuspects}
    */
   PartitionStateZnode excludeDataLossSuspects(
       PartitionStateZnode state, Set<Integer> dataLossSuspects) {
@@ -108,9 +110,9 @@ record PartitionLeaderElection(
   }
 
   /**
-   * Returns the eligible leader replicas (ELR) after a state transition (KIP-966). While the ISR is
-   * below {@code min.insync.replicas}, no acks=all write is acknowledged, so a replica that leaves
-   * it then still has all acknowledged records.
+   * Returns the eligible leader replicas (ELR) after a state transition (KIP-966). No acks=all
+   * write is acknowledged while the ISR is smaller than {@code min.insync.replicas}. A replica that
+   * leaves the ISR during that time therefore still has all acknowledged records.
    *
    * @param dataLossSuspects the replicas that may have lost records
    */

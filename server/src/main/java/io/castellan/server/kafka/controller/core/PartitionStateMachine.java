@@ -99,8 +99,8 @@ final class PartitionStateMachine {
     // ones.
     partition.needsEpochBump |= dataLossSuspects.contains(state.leader());
     int minIsr = context.minIsr(partition);
-    // Recompute the eligible leader replicas with the current min.insync.replicas. If that value
-    // was lowered, the ISR may have acknowledged records that they lack.
+    // Recompute the eligible leader replicas (ELR) with the current min.insync.replicas. If it was
+    // lowered, the leader may have acknowledged records that the ELR members lack.
     PartitionStateZnode withCurrentElr =
         state.withEligible(election.eligibleLeaderReplicas(state, state, minIsr, dataLossSuspects));
     PartitionStateZnode withoutSuspects =
@@ -183,7 +183,7 @@ final class PartitionStateMachine {
         new ControllerZnodeWrite.SetState(partition.topicPartition, desired, partition.version));
   }
 
-  /** Handles the successful write of the pending state. */
+  /** Applies a partition's new state after it has been written to ZooKeeper. */
   void onWritten(ControllerPartitionState partition, int version, ControllerEventEffects output) {
     if (partition.pendingState != null) {
       applyStoredState(partition, partition.pendingState, version, output);
@@ -205,12 +205,12 @@ final class PartitionStateMachine {
     }
     if (!found.state().equals(partition.pendingState)) {
       // The stored state differs from the one that this controller tried to write, so another
-      // client wrote it. The two would be equal if the write had succeeded and only its response
-      // had been lost.
+      // ZooKeeper client wrote it. This rules out that the controller's own write succeeded and
+      // only its response was lost.
       partition.onWriteFailed(true);
-      // If the leader in the stored state may have lost records, it must not start under its old
-      // leader epoch. In that case, send no LeaderAndIsr for the stored state, only for the state
-      // that replaces it.
+      // If the leader named in ZooKeeper may have lost records, it must not start under its old
+      // leader epoch. In that case, hold back LeaderAndIsr until the controller has written a new
+      // partition state.
       partition.changedByLeader = partition.dataLossSuspects.contains(found.state().leader());
     }
     applyStoredState(partition, found.state(), found.version(), output);
@@ -221,8 +221,8 @@ final class PartitionStateMachine {
       ControllerPartitionState partition,
       TopicStateFromZk.VersionedState stored,
       ControllerEventEffects output) {
-    // If a write is in flight, ignore the notification: the write fails on a version conflict and
-    // the state is read then.
+    // If the controller is writing this partition's state, ignore the ISR change notification. That
+    // write will fail with a version conflict, and the controller then rereads the state.
     if (partition.pendingState == null
         && partition.state != null
         && stored.version() > partition.version) {
@@ -232,8 +232,9 @@ final class PartitionStateMachine {
   }
 
   /**
-   * Recreates an externally deleted state znode from the pending state. Unlike an initial state, it
-   * has a leader epoch that no replica has seen and the ISR that holds all acknowledged records.
+   * Recreates a partition state znode that was deleted externally, using the state that the
+   * controller was trying to write. A fresh initial state would be unsafe: it would reuse an old
+   * leader epoch, and its ISR could include replicas that lack acknowledged records.
    */
   private void recreateState(ControllerPartitionState partition, ControllerEventEffects output) {
     ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
@@ -316,7 +317,8 @@ final class PartitionStateMachine {
       if (context.isNotShuttingDown(replica)
           || state.isr().contains(replica)
           || replica == previousLeader) {
-        // An ISR member is never marked as new, or it could become leader with an empty log.
+        // Set LeaderAndIsr's isNew flag for an adding replica only while it is outside the ISR. An
+        // ISR member flagged as new could become leader with an empty log.
         boolean isJoining = update.adding().contains(replica) && !state.isr().contains(replica);
         output.addLeaderAndIsr(replica, update.withNew(isNew || isJoining));
       } else {
@@ -338,14 +340,16 @@ final class PartitionStateMachine {
         continue;
       }
       if (partition.pendingState != null) {
-        // If a newly available broker hosts this partition, send LeaderAndIsr once the pending
-        // state is stored. That request is normally omitted for a change that the leader requested.
+        // The controller normally sends no LeaderAndIsr for an ISR change that the leader
+        // requested. If a newly available broker hosts this partition, it needs that request, so
+        // send it once the pending state is written.
         partition.changedByLeader &=
             partition.assignment.replicas().stream().noneMatch(brokerIds::contains);
       }
       LeaderAndIsrUpdate update = null;
       for (int replica : partition.assignment.replicas()) {
-        // Skip the leader while a write is pending, because it may be about to lose leadership.
+        // Do not send the old partition state to its leader while a new state is being written,
+        // because the new state may name a different leader.
         if (brokerIds.contains(replica)
             && (partition.pendingState == null || replica != state.leader())) {
           update = update == null ? leaderAndIsrUpdate(topic, partition, state) : update;

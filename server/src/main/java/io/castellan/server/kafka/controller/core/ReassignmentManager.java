@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs partition reassignments. Part of the {@link ControllerStateMachine}.
  *
- * <p>The topic's znode first lists the old and new replicas together, and a new leader epoch
- * notifies all of them. Once the new replicas are in the ISR, the state is written without the old
- * ones, the old ones are deleted, and the znode is set to the target. Every step is visible in
- * ZooKeeper, so another controller can resume from it.
+ * <p>First the topic's znode lists the old and new replicas together, and all of them are notified
+ * with a new leader epoch. Once the new replicas are in the ISR, the partition state is written
+ * without the old replicas. Then the old replicas are deleted and the topic's znode is set to the
+ * target assignment. Every step is visible in ZooKeeper, so another controller can resume from it.
  *
- * <p>A cancelled or replaced reassignment leaves behind the replicas that it added. They are
- * deleted as soon as a stored state excludes them. If no other ISR member is available by then,
- * they are restored to the assignment until others have caught up.
+ * <p>If a reassignment is cancelled or replaced, the replicas that it added are deleted as soon as
+ * the partition state in ZooKeeper excludes them. If they are the only available ISR members by
+ * then, they are instead put back in the assignment until other replicas have caught up.
  */
 final class ReassignmentManager {
 
@@ -90,13 +90,14 @@ final class ReassignmentManager {
   }
 
   /**
-   * Rejects a change that would delete every ISR member, which can happen because replacing a
-   * reassignment deletes the replicas that it added. Apache Kafka has no such check.
+   * Rejects a reassignment request that would delete every ISR member. This can happen when the
+   * request replaces or cancels an ongoing reassignment, because the replicas added by that
+   * reassignment are deleted. Apache Kafka has no such check.
    */
   private static @Nullable ReassignmentError checkKeepsIsrMember(
       ControllerPartitionState partition, List<Integer> kept) {
-    // Check the ISR of the partition state being written as well, because that state may be stored
-    // before the new assignment is.
+    // Also check the ISR of a partition state write that is still in flight, because it may reach
+    // ZooKeeper before the new assignment does.
     for (PartitionStateZnode state : Arrays.asList(partition.state, partition.pendingState)) {
       if (state != null
           && !state.isr().isEmpty()
@@ -219,9 +220,9 @@ final class ReassignmentManager {
   }
 
   /**
-   * Returns whether the ISR contains brokers that are no longer assigned, while no assigned ISR
-   * member can lead. This happens if a replica fails during a cancellation, a leader writes the ISR
-   * directly, or the assignment is edited manually.
+   * Returns whether the partition depends on ISR members that are no longer in its assignment,
+   * because no assigned ISR member can lead. This happens if a replica fails while a reassignment
+   * is being cancelled, a leader writes the ISR directly, or the assignment is edited manually.
    */
   boolean needsRemovedIsrMembers(ControllerPartitionState partition, PartitionStateZnode state) {
     List<Integer> replicas = partition.assignment.replicas();
@@ -235,8 +236,8 @@ final class ReassignmentManager {
   }
 
   /**
-   * Adds unassigned ISR members back to the assignment as removing replicas, until others have
-   * caught up.
+   * Adds ISR members that are no longer assigned back to the assignment, in its list of removing
+   * replicas. They stay there until other replicas have caught up.
    */
   void restoreIsrMembers(
       ControllerTopicState topic,
@@ -256,7 +257,10 @@ final class ReassignmentManager {
     topicWriter.write(topic, output);
   }
 
-  /** Deletes the replicas of a cancelled reassignment once the stored ISR contains none of them. */
+  /**
+   * Deletes the replicas that a cancelled reassignment had added, once none of them is in the ISR
+   * stored in ZooKeeper.
+   */
   void deleteAbandonedReplicas(
       ControllerPartitionState partition,
       PartitionStateZnode state,
@@ -269,8 +273,8 @@ final class ReassignmentManager {
   }
 
   /**
-   * Completes a reassignment whose stored state excludes the old replicas: deletes them and updates
-   * the topic's znode.
+   * Completes a reassignment after the partition state without the old replicas has been written.
+   * Deletes the old replicas and updates the topic's znode.
    */
   void complete(
       ControllerTopicState topic,
@@ -283,7 +287,7 @@ final class ReassignmentManager {
     topicWriter.write(topic, output);
   }
 
-  /** Drops the reassignments of a removed topic from the znode. */
+  /** Removes a deleted topic's reassignments from {@code /admin/reassign_partitions}. */
   void onTopicRemoved(String topic, ControllerEventEffects output) {
     if (znodeReassignments.keySet().removeIf(partition -> partition.topic().equals(topic))) {
       output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
@@ -314,7 +318,10 @@ final class ReassignmentManager {
     return reassignments;
   }
 
-  /** Returns the pending assignment if there is one, otherwise the stored one. */
+  /**
+   * Returns the partition's newest replica assignment: the one waiting to be written to ZooKeeper
+   * if there is one, otherwise the stored one.
+   */
   private Assignment latestAssignment(ControllerPartitionState partition) {
     ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
     return topic == null

@@ -51,7 +51,7 @@ class BrokerChannelTest {
   }
 
   @Test
-  void reportsRecoveryWhenEndpointChanges() throws Exception {
+  void reportsUnreachableBrokerAsUpAfterConnectingToItsNewEndpoint() throws Exception {
     Lane lane = new Lane("peer", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
     lane.start();
     try (NettyTransport transport = NettyTransport.open("peer-test", 1);

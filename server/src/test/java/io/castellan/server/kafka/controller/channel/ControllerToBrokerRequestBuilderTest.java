@@ -28,7 +28,10 @@ final class ControllerToBrokerRequestBuilderTest {
     assertEquals(List.of(2, 3), offlineReplicas(List.of(2)));
   }
 
-  /** Returns the offline replicas of a partition on live broker 2 and dead broker 3. */
+  /**
+   * Returns the offline replicas that UpdateMetadata reports for a partition whose replicas are on
+   * live broker 2 and dead broker 3.
+   */
   private List<Integer> offlineReplicas(List<Integer> failed) {
     PartitionImage partition = new PartitionImage(0, 2, 5, List.of(2, 3), List.of(2), 12, failed);
     TopicImage topic = new TopicImage("t", Uuid.ZERO, List.of(partition));
