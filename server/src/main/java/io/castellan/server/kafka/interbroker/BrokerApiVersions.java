@@ -43,7 +43,10 @@ public record BrokerApiVersions(Map<ApiKey, Integer> maxVersions) {
         });
   }
 
-  /** Returns the given version, lowered to the other broker's maximum if it has one. */
+  /**
+   * Returns the lower of the given API version and the highest version that the other broker
+   * supports, if that is known.
+   */
   public int usableVersion(ApiKey api, int version) {
     return Math.min(version, maxVersions.getOrDefault(api, version));
   }

@@ -23,7 +23,10 @@ public record ControllerRpcVersions(
         1 + countReached(version, "2.2-IV0", "2.4-IV1"));
   }
 
-  /** Returns these versions, lowered to what the other broker supports. */
+  /**
+   * Returns a copy in which each API version is capped at the highest version that the other broker
+   * supports.
+   */
   public ControllerRpcVersions limitedTo(BrokerApiVersions other) {
     return new ControllerRpcVersions(
         other.usableVersion(ApiKey.LEADER_AND_ISR, leaderAndIsr),
@@ -33,8 +36,9 @@ public record ControllerRpcVersions(
   }
 
   /**
-   * Counts how many of the given Kafka releases are at or below the inter-broker protocol version.
-   * Each of these releases raised the API's version by one.
+   * Returns how many of the given Kafka releases are at or below the inter-broker protocol version.
+   * Callers list the releases that each added one version of an API, and derive the API version
+   * from the count.
    */
   private static int countReached(InterBrokerVersion version, String... thresholds) {
     int reached = 0;

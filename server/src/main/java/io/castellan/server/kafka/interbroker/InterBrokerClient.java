@@ -76,9 +76,9 @@ public final class InterBrokerClient implements AutoCloseable {
   }
 
   /**
-   * Sets a listener that runs on the event loop whenever a connection ends while the client is
-   * open. This includes the planned close before SASL session expiry, because the other broker
-   * could restart unnoticed before the next connection.
+   * Sets a listener that runs on the event loop whenever a connection closes, unless the client
+   * itself was closed. It also runs when the client closes a connection whose SASL session is about
+   * to expire, because the other broker could restart unnoticed before the client reconnects.
    */
   public void setDisconnectListener(Runnable listener) {
     loop.execute(() -> disconnectListener = listener);
@@ -117,8 +117,8 @@ public final class InterBrokerClient implements AutoCloseable {
 
   private void connect() {
     if (connecting || connection != null) {
-      // A connection exists or is being opened. One that is about to be replaced must close first,
-      // to keep requests in order.
+      // Do not open a second connection. Even a connection that is being replaced must close first,
+      // so that requests stay in order.
       return;
     }
     connecting = true;

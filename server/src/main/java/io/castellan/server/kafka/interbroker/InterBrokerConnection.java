@@ -56,9 +56,9 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /**
-   * Schedules the replacement of this connection before its SASL session expires, when the other
-   * broker would close it on the next request (KIP-368). The connection closes once all responses
-   * have arrived.
+   * Schedules this connection to be replaced shortly before its SASL session expires. After expiry,
+   * the other broker would close it on the next request (KIP-368). The connection closes once all
+   * outstanding responses have arrived.
    */
   void onAuthenticated(long sessionMs) {
     ChannelHandlerContext ctx = context;

@@ -125,8 +125,8 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Creates the first token. Runs off the event loop, because Kerberos may block for minutes if the
-   * KDC is down.
+   * Creates the first SASL token. Runs off the event loop, because Kerberos may block for minutes
+   * if the KDC is down.
    */
   private void createInitialToken(ChannelHandlerContext context) {
     if (!context.channel().isActive()) {

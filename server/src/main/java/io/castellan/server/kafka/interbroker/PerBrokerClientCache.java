@@ -13,9 +13,10 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one object per other broker, each with its own client, created on first use. Thread-safe.
+ * Caches one client for each other broker, together with a caller-defined value that wraps it. Both
+ * are created on first use. Thread-safe.
  *
- * @param <T> the object kept for each broker
+ * @param <T> the type of the value that wraps each client
  */
 public final class PerBrokerClientCache<T> implements AutoCloseable {
   private final NettyTransport transport;
@@ -31,7 +32,8 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
    * Creates an empty cache.
    *
    * @param listener the inter-broker listener name
-   * @param factory creates the object from a client and its event loop
+   * @param factory creates the cached value for a broker from that broker's client and its event
+   *     loop
    */
   public PerBrokerClientCache(
       NettyTransport transport,
@@ -47,8 +49,8 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
   }
 
   /**
-   * Returns the object for a broker, or null if the broker is null or lacks the inter-broker
-   * listener.
+   * Returns the cached value that wraps a broker's client, creating both on first use. Returns null
+   * if the broker is null or lacks the inter-broker listener.
    */
   public @Nullable T forBroker(@Nullable BrokerImage broker) {
     BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);

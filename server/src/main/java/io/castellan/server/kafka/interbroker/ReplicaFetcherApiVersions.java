@@ -65,10 +65,12 @@ public record ReplicaFetcherApiVersions(int fetch, int offsetForLeaderEpoch, int
   }
 
   /**
-   * Returns these versions, lowered to what the leader supports.
+   * Returns a copy in which each API version is capped at the highest version that the leader
+   * supports.
    *
-   * @return null if the follower relies on diverging epochs that the leader cannot report, which
-   *     happens with a leader before 2.7 when the protocol version is not set
+   * @return null if the follower needs Fetch responses to report diverging epochs and the leader is
+   *     too old for that. This happens with a leader before 2.7 when {@code
+   *     inter.broker.protocol.version} is not set.
    */
   public @Nullable ReplicaFetcherApiVersions limitedTo(BrokerApiVersions leader) {
     ReplicaFetcherApiVersions limited =

@@ -31,7 +31,7 @@ final class AbortedTxnIndexManifest {
     this.listed = listed;
   }
 
-  /** Returns the manifest of a new log, which lists no segments. */
+  /** Returns an empty list of the segments that have a transaction index, for a new log. */
   static AbortedTxnIndexManifest empty(Path directory) {
     return new AbortedTxnIndexManifest(directory.resolve(FILE), Set.of());
   }
@@ -44,8 +44,8 @@ final class AbortedTxnIndexManifest {
   }
 
   /**
-   * Returns true if the segment's transaction index has been lost: the manifest lists the segment,
-   * but the loaded index is empty.
+   * Returns true if the segment's transaction index has been lost: the segment is on the list of
+   * those with aborted transactions, but its loaded index is empty.
    */
   boolean isIndexLost(LogSegment segment) {
     return segment.txnIndex().all().isEmpty()

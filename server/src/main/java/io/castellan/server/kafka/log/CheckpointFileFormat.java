@@ -38,8 +38,8 @@ public final class CheckpointFileFormat {
    */
   public static List<String[]> read(CheckpointFile checkpoint, int fields) {
     String text = checkpoint.read();
-    // Apache Kafka creates these files empty and leaves them so until it has an entry to write. For
-    // example, a follower has no leader epoch before its first record.
+    // An empty checkpoint file is valid: Apache Kafka leaves it empty until there is an entry to
+    // write. For example, a follower has no leader epoch before its first record.
     return text == null || text.isEmpty() ? List.of() : parse(text, fields, checkpoint.path());
   }
 

@@ -27,7 +27,10 @@ public final class HostCrashDetector {
   /** The name of the file that holds the boot id. */
   public static final String FILE = ".castellan_machine_start";
 
-  /** Written in place of a boot id to record possible data loss. It never matches a real id. */
+  /**
+   * The text written to the boot id file to record possible data loss. It never matches a real boot
+   * id, so the next startup assumes a host crash.
+   */
   private static final String DATA_LOSS_MARKER = "records may be lacking";
 
   private static final String UNKNOWN_PREFIX = "no boot id: ";
@@ -59,10 +62,11 @@ public final class HostCrashDetector {
   }
 
   /**
-   * Records the current boot id in a log directory.
+   * Records the host's current boot id in a log directory.
    *
-   * @param unopenedLogs partition directories that have not been recovered; each gets a copy of the
-   *     previous boot id until it is {@linkplain #delete recovered}
+   * @param unopenedLogs the partition directories that have not been recovered yet. Each keeps a
+   *     copy of the previous boot id until {@link #delete} removes it, so that a later startup
+   *     still detects the reboot.
    * @return false if the file could not be written
    */
   public static boolean write(Path directory, Collection<Path> unopenedLogs) {
@@ -88,8 +92,9 @@ public final class HostCrashDetector {
   }
 
   /**
-   * Makes the next startup treat the directory as if the host had crashed. The file is not fsynced:
-   * a real host crash has the same effect, and a failing disk must not block the caller.
+   * Writes a marker that makes the next startup treat the directory as if the host had crashed. The
+   * marker is not fsynced, so that a failing disk cannot block the caller. It can then be lost only
+   * in a real host crash, which triggers the same recovery.
    */
   public static void markPossibleDataLoss(Path directory) {
     Path file = file(directory).path();

@@ -30,8 +30,9 @@ final class JitteredSegmentRollTime {
   }
 
   /**
-   * Returns the age without jitter. For a compacted log, {@code segment.ms} is capped at {@code
-   * max.compaction.lag.ms} because the active segment is never compacted.
+   * Returns the time after which a segment rolls, before jitter is subtracted. This is {@code
+   * segment.ms}. For a compacted log it is capped at {@code max.compaction.lag.ms}, because the
+   * active segment is never compacted.
    */
   private static long rollMs(TopicConfig config) {
     return config.compact()

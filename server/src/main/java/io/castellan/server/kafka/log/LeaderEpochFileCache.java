@@ -133,10 +133,12 @@ public final class LeaderEpochFileCache {
   }
 
   /**
-   * Adds an epoch if it is newer than the latest, removing entries that start at or after its start
-   * offset and so have no records. The file is not written yet. This is safe because recovery can
-   * rebuild epochs from the batches, and {@link #writeIfDirty} runs before the recovery point
-   * passes them.
+   * Adds a leader epoch if it is newer than the latest one. Earlier epochs that start at or after
+   * {@code startOffset} have no records and are removed.
+   *
+   * <p>The checkpoint file is not written yet. This is safe because recovery can rebuild epochs
+   * from the batches, and {@link #writeIfDirty} runs before the recovery point passes those
+   * batches.
    */
   void assign(int epoch, long startOffset) {
     if (epoch < 0 || epoch <= latestEpoch()) {
@@ -193,8 +195,8 @@ public final class LeaderEpochFileCache {
   }
 
   /**
-   * Removes the epochs that end before the new log start offset, and moves the start of the epoch
-   * that contains it.
+   * Removes the epochs that end before the new log start offset. The epoch that contains that
+   * offset now starts there.
    */
   void truncateFromStart(long startOffset) {
     int firstKeptIndex = -1;

@@ -194,9 +194,9 @@ final class LeaderLogAppender {
   }
 
   /**
-   * Checks that the coordinator has confirmed the transaction that a batch would start on this
-   * partition (KIP-890). A transaction marker only updates the verification state, and batches of
-   * an already open transaction are not checked.
+   * If a batch would start a transaction on this partition, checks that the coordinator has
+   * confirmed that transaction (KIP-890). Batches of an already open transaction are not checked.
+   * Neither are transaction markers, which may cancel the producer's pending verifications.
    */
   private ProducerStateManager.@Nullable Rejection checkTransaction(
       RecordBatch batch, Context context) {

@@ -23,10 +23,12 @@ final class LegacyMessageValidator {
   private LegacyMessageValidator() {}
 
   /**
-   * Validates all entries of an iterator that is positioned before its first entry.
+   * Validates every message in a legacy message set. {@code entries} must be positioned before the
+   * first message.
    *
-   * @param maxRecordBytes the largest decompressed message allowed inside a wrapper
-   * @throws InvalidRecordException if the bytes are not a valid entry
+   * @param maxRecordBytes the maximum decompressed size of a message inside a compressed wrapper
+   *     message
+   * @throws InvalidRecordException if a message is malformed
    */
   static RecordBatchValidator.Result validate(
       Records entries, int maxRecordBytes, TopicConfig config, long nowMs)

@@ -15,7 +15,10 @@ final class LogRetentionPolicy {
   /** The reason for deleting segments that end before the log start offset. */
   static final String REASON_BELOW_LOG_START = "below the log start offset";
 
-  /** Timestamps less than this far in the future do not cause a warning. */
+  /**
+   * The tolerated clock skew. Retention warns about a future timestamp only if it is at least this
+   * far ahead.
+   */
   private static final long CLOCK_SKEW_MS = 10 * 60_000;
 
   private LogRetentionPolicy() {}

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 public record LogTailFingerprint(long endOffset, int bytes, int checksum) {
 
   /**
-   * Returns true if the log in the second directory contains the last batch of the log in the
-   * first, as after a move between log directories that was interrupted at its final step. Segment
-   * boundaries may differ.
+   * Returns true if the log in {@code otherDirectory} contains the last batch of the log in {@code
+   * directory}. This is the case after a move between log directories was interrupted at its final
+   * step. The two logs may have different segment boundaries.
    */
   public static boolean isPrefixOf(Path directory, Path otherDirectory) {
     LogTailFingerprint tail = lastBatchBefore(Long.MAX_VALUE, directory);

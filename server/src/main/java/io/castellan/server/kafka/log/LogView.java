@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogView {
   /**
-   * If the recently appended data at the end of a segment is at most this large, a read within it
-   * scans the batches without the offset index, which may have no entry for them and may not be in
-   * the page cache.
+   * The maximum size of recently appended data that a read scans batch by batch instead of using
+   * the offset index. The index may have no entry for these batches, and may not be in the page
+   * cache.
    */
   private static final int MAX_LINEAR_SCAN_BYTES = 8192;
 
@@ -122,8 +122,8 @@ public final class LogView {
   }
 
   /**
-   * Returns a segment's largest timestamp. The active segment's value comes from this view, because
-   * the segment itself already reflects staged appends.
+   * Returns a segment's largest timestamp. For the active segment, it uses the value captured in
+   * this snapshot, because the segment's own value includes appends that readers cannot see yet.
    */
   private long maxTimestamp(int index) {
     return index == segments.length - 1
@@ -204,7 +204,8 @@ public final class LogView {
       if (newest != this) {
         return newest.read(offset, maxBytes, isolation, minOneBatch, mayBlock);
       }
-      // This is the latest view, so either the log is closed or the file was deleted externally.
+      // The segment file is missing even in the log's latest snapshot, so either the log is closed
+      // or the file was deleted externally.
       segments[0].requestRepair();
       return LogReadResult.CLOSED;
     }
@@ -263,8 +264,8 @@ public final class LogView {
   }
 
   /**
-   * Returns the scan start position if the index and batches are probably in the page cache,
-   * otherwise {@link PageCacheEstimator#UNKNOWN}.
+   * Returns the file position from which to scan for an offset, if the segment's index and batches
+   * are probably in the page cache. Otherwise returns {@link PageCacheEstimator#UNKNOWN}.
    */
   private int scanStartPositionIfCached(int index, long offset) {
     PageCacheEstimator pageCache = segments[index].pageCache();
@@ -316,7 +317,8 @@ public final class LogView {
     }
     int size = Math.min(maxBytes, until - position);
     if (size < firstBatchBytes) {
-      // Never return only a partial batch (KIP-74).
+      // The first batch does not fit in maxBytes, so return either the whole batch or nothing
+      // (KIP-74).
       size = minOneBatch ? firstBatchBytes : 0;
     }
     PostRecoverySegmentCrcCheck pending = segment.verification();
@@ -521,9 +523,9 @@ public final class LogView {
   }
 
   /**
-   * Returns true while the high watermark is below the start of the latest leader epoch. A previous
-   * leader may then have exposed a higher one, so the latest offset cannot be reported to
-   * consumers.
+   * Returns true while the high watermark is below the start offset of the latest leader epoch. The
+   * previous leader may already have reported a higher high watermark, so the latest offset must
+   * not be reported to consumers yet.
    */
   public boolean isHighWatermarkBehindEpochStart() {
     return !leaderEpochs.isEmpty()

@@ -46,7 +46,7 @@ record MidSegmentRecoveryPointFile(
     long offset, List<LeaderEpochFileCache.Entry> epochs, List<ProducerStateEntry> producers) {
   private static final Logger log = LoggerFactory.getLogger(MidSegmentRecoveryPointFile.class);
 
-  /** The name of the file. */
+  /** The name of the file that stores the offset from which crash recovery resumes. */
   static final String FILE = "castellan.mark";
 
   private static final int VERSION = 0;
@@ -166,8 +166,8 @@ record MidSegmentRecoveryPointFile(
   }
 
   /**
-   * Deletes the saved starting point for crash recovery, which a truncation or repair of the log
-   * has invalidated.
+   * Deletes the file that stores the offset at which crash recovery starts scanning. A truncation
+   * or repair of the log makes that offset invalid.
    */
   static void delete(Path directory) {
     SegmentFiles.delete(directory.resolve(FILE));

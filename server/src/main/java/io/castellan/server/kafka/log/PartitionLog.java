@@ -449,8 +449,8 @@ public final class PartitionLog {
         }
       }
     } catch (InvalidRecordException e) {
-      // The batches were validated before they were queued for writing, so the buffer must have
-      // been modified since.
+      // This cannot happen unless the buffer was modified after its batches were validated and
+      // queued for writing.
       throw new IllegalStateException(
           "A validated batch became invalid while it was being appended to " + topicPartition, e);
     }
@@ -478,8 +478,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Advances the log end offset without appending. A future log uses this to reproduce an offset
-   * gap at the end of the log that it copies.
+   * Advances the log end offset without appending. When a replica moves between log directories,
+   * the copy uses this to reproduce an offset gap at the end of the source log.
    */
   public void skipTo(long offset, long nowMs) {
     prepareForChange();
@@ -667,8 +667,9 @@ public final class PartitionLog {
     }
     if (repairPending) {
       finishTruncation();
-      // The repair may have left an offset gap. Write a producer snapshot at the log end and fsync,
-      // so that recovery neither replays across the gap nor mistakes it for a power loss.
+      // The repair may have left an offset gap. Write a producer snapshot at the log end, so that
+      // crash recovery need not rebuild producer state across the gap. Then fsync, so that recovery
+      // does not mistake the gap for a power loss.
       flusher.onTruncate(offsets.logEndOffset);
       if (offsets.logEndOffset > 0) {
         flusher.onSnapshot(

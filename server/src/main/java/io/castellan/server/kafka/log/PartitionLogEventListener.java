@@ -37,7 +37,7 @@ public interface PartitionLogEventListener {
 
   /**
    * Reports that a repair of missing or corrupt files is about to drop records from this offset on.
-   * It is called before readers see the gap, and the partition must not call back into the log.
+   * It is called before readers see the gap. The listener must not call back into the log.
    */
   void onRecordsLost(long fromOffset);
 

@@ -25,9 +25,10 @@ final class PartitionLogFlusher {
   private static final Logger log = LoggerFactory.getLogger(PartitionLogFlusher.class);
 
   /**
-   * For every this many producers, one more interval of data must be appended before the crash
-   * recovery starting point is saved again. That file contains the producer state, and this rule
-   * keeps it at about 1% of the data written between saves.
+   * Makes saves of the crash recovery checkpoint less frequent for a log with many producers: each
+   * multiple of this producer count adds one base interval of bytes between saves. The checkpoint
+   * contains all producer state, and this keeps its size at about 1% of the data appended between
+   * saves.
    */
   private static final int PRODUCERS_PER_MARK_INTERVAL = 300;
 
@@ -76,8 +77,9 @@ final class PartitionLogFlusher {
   }
 
   /**
-   * Seals the active segment before a roll. Recovery skips a fully flushed segment, so in that case
-   * the trimming of its preallocated space must be fsynced too, or a power loss could undo it.
+   * Finishes the active segment before a roll, which includes trimming its preallocated space. If
+   * all its records are already fsynced, the trim is fsynced too: a power loss could otherwise undo
+   * it, and recovery would not scan this segment.
    */
   void seal(LogSegment active, long endOffset, TopicConfig config) {
     active.seal();
@@ -95,8 +97,8 @@ final class PartitionLogFlusher {
     MidSegmentRecoveryPointFile.delete(directory);
     markedSegment = -1;
     recoveryPoint = Math.min(recoveryPoint, endOffset);
-    // The fsync task in flight does not cover records appended after this truncation, so it must
-    // not advance the recovery point past here.
+    // A background fsync that is already running does not cover records appended after this
+    // truncation, so it must not advance the recovery point past the truncation offset.
     taskEndOffset = Math.min(taskEndOffset, endOffset);
     // Fsync the directory with the next flush, or a power loss could bring back the deleted
     // segments after new records were written.
@@ -152,8 +154,8 @@ final class PartitionLogFlusher {
     unflushedSnapshots.clear();
     if (!directorySynced) {
       fsyncDirectory(directory);
-      // A new log has no files until its first record is appended, so until then the directory must
-      // be fsynced again by the next flush.
+      // If the log has no segment files yet, have the next flush fsync the directory again, because
+      // the first append creates those files.
       directorySynced = segments[activeIndex].hasFiles();
     }
     epochs.writeIfDirty();

@@ -46,15 +46,18 @@ final class PartitionLogOffsets {
   }
 
   /**
-   * Records a truncation, which invalidates anything that readers have found beyond the new log end
-   * offset.
+   * Records a truncation, so that concurrent readers can detect that data they located beyond the
+   * new log end offset is gone.
    */
   void truncateTo(long offset) {
     truncationCount++;
     resetEndTo(offset);
   }
 
-  /** Sets the log end offset and caps the other offsets at it. */
+  /**
+   * Sets the log end offset, and caps the log start offset, high watermark and cleaner offset at
+   * it.
+   */
   void resetEndTo(long offset) {
     logEndOffset = offset;
     cleanerOffset = Math.min(cleanerOffset, offset);

@@ -64,8 +64,9 @@ public final class PartitionLogRecovery {
     public static final CheckpointState NONE = new CheckpointState(false, false, -1, 0, -1, -1);
 
     /**
-     * The state of a future log. It is never compacted, so any gap between its segments is treated
-     * as data lost in a power failure, and everything after the gap is copied again.
+     * The recovery input for a future log, the copy made during a move between log directories. A
+     * future log is never compacted, so recovery treats any gap between its segments as a power
+     * loss, and everything after the gap is copied again.
      */
     public static final CheckpointState FUTURE_LOG =
         new CheckpointState(false, true, -1, 0, -1, -1);
@@ -299,9 +300,9 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns true if the segment really extends to the given offset: a batch reaches that offset and
-   * starts right after the previous batch. The second check rules out a batch whose base offset is
-   * corrupt.
+   * Returns true if the segment has a batch that reaches the given offset and directly follows the
+   * previous batch. A batch that does not directly follow is ignored, because its base offset may
+   * be corrupt.
    */
   private boolean continuesPast(LogSegment segment, long offset) {
     SegmentBatchHeaderCursor cursor =
@@ -418,10 +419,10 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns the position in the active segment of the saved offset from which recovery resumes, and
+   * Returns the file position in the active segment of the offset saved in {@code mark}, and
    * truncates the indexes to that offset. Returns -1 if the indexes are corrupt or the saved offset
-   * is stale, for example because Apache Kafka, which ignores the file that stores it, truncated
-   * the log and appended records of a later epoch.
+   * is stale. It is stale if, for example, Apache Kafka has since truncated the log and appended
+   * records of a later epoch.
    */
   private int positionOf(MidSegmentRecoveryPointFile mark, LogSegment active) {
     SegmentIndexes indexes = active.indexes();
@@ -429,7 +430,8 @@ public final class PartitionLogRecovery {
         || !active.hasFiles()
         || !indexes.load(active.sizeInBytes())
         || txnIndexes.isIndexLost(active)
-        // An index entry whose offset exceeds this generous upper bound must be corrupt.
+        // Treat an index entry as corrupt if its offset is implausibly high. The saved offset plus
+        // the segment's size in bytes serves as a generous upper bound.
         || !indexes.allEntriesBelow(mark.offset() + active.sizeInBytes())
         || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
@@ -440,8 +442,8 @@ public final class PartitionLogRecovery {
     long end = -1;
     int epoch = LeaderEpochFileCache.UNDEFINED_EPOCH;
     try {
-      // Stop at the offset from which recovery resumes, because what follows may be just
-      // preallocated space.
+      // Stop scanning batch headers at the checkpointed offset, because the file may hold only
+      // preallocated zeros beyond it.
       while (end < mark.offset() && cursor.next() && cursor.lastOffset() < mark.offset()) {
         end = cursor.lastOffset() + 1;
         epoch = cursor.leaderEpoch();
@@ -472,8 +474,9 @@ public final class PartitionLogRecovery {
     new ProducerStateRebuilder(directory, all).rebuild(replayed, 0, all[firstIndex].baseOffset());
     long end = all[firstIndex].baseOffset();
     if (endIndex == all.length) {
-      // Rebuild the epochs from the batches. The checkpoint may still list an epoch that was
-      // truncated before these batches were written.
+      // Drop the leader epochs from this offset on, so that the scan rebuilds them from the
+      // batches. The checkpoint file may still list an epoch whose records were truncated before
+      // these batches were written.
       epochs.truncateFromEnd(end);
     }
     for (int i = firstIndex; i < Math.min(endIndex, segments.size()); i++) {
@@ -518,8 +521,9 @@ public final class PartitionLogRecovery {
     SegmentBatchHeaderCursor cursor =
         SegmentBatchHeaderCursor.threadLocalForRecovery()
             .reset(segment.path(), segment.channel(), from, size);
-    // The CRC does not cover a batch's base offset, so check it against the previous batch, the
-    // next segment and the 32-bit relative offsets of the index.
+    // The CRC does not cover a batch's base offset, so validate the offsets separately. They must
+    // follow the previous batch, lie below the next segment's base offset, and fit the index's
+    // 32-bit relative offsets.
     long limit = Math.min(nextBaseOffset(index), segment.baseOffset() + Integer.MAX_VALUE + 1L);
     String problem = null;
     boolean badOffsets = false;
@@ -555,10 +559,10 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns true if a power loss removed whole batches from the end of a segment, after the next
-   * segment's file had reached the disk. Gaps from compaction do not count: Castellan's lie below
-   * the recovery point, and Apache Kafka's below the cleaner offset. Gaps below the log start
-   * offset do not count either.
+   * Returns true if a power loss removed whole batches from the end of a segment, leaving an offset
+   * gap before the next segment. A gap below the log start offset is ignored. So is a gap that
+   * compaction may have left: one below the recovery point (Castellan) or below the cleaner offset
+   * (Apache Kafka).
    */
   private boolean isMissingTailBatches(int index, long end) {
     return checkpoints.hostCrashed
@@ -592,25 +596,25 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Truncates a segment at its first invalid batch, or fails if that would discard valid batches
-   * that a power loss does not explain.
+   * Truncates a segment at its first invalid batch. If valid batches follow it and the damage does
+   * not look like a power loss, fails instead of discarding them.
    *
-   * @param badOffsets whether only the batch's offsets are invalid; its CRC matched, so zeros in it
-   *     are not lost pages
+   * @param badOffsets whether the batch has a valid CRC and only its offsets are invalid, in which
+   *     case zeros in it are not a sign of power loss
    */
   private void truncateTail(
       int index, int validBytes, long end, @Nullable String corruption, boolean badOffsets) {
     boolean partialBatch = corruption == null;
     String problem = partialBatch ? "last batch is incomplete" : corruption;
     LogSegment segment = segments.get(index);
-    // Lost pages or a partial batch are plausible only in unflushed data. A log without a
-    // checkpointed recovery point is new, so all of it counts as unflushed.
+    // A power loss can leave zeroed pages or a partial batch only in data that was not fsynced. A
+    // log without a checkpointed recovery point is new, so none of it counts as fsynced.
     boolean unflushed = !badOffsets && end >= checkpoints.recoveryPoint;
     boolean lostToPowerFailure =
         unflushed && PowerLossZeroPageDetector.hasLostPages(segment, validBytes);
     Path nextValidFile = null;
-    // If a power loss zeroed pages here, everything after them is discarded anyway, so skip the
-    // search for a later valid batch, which is slow in a preallocated file.
+    // If a power loss zeroed pages of this batch, the rest of the log is discarded anyway. In that
+    // case skip the search for a later valid batch, which is slow in a preallocated file.
     long nextValidPosition =
         lostToPowerFailure
             ? -1
@@ -653,8 +657,9 @@ public final class PartitionLogRecovery {
         problem);
     segment.truncateTail(validBytes);
     if (lostToPowerFailure && end < nextBaseOffset(index)) {
-      // Delete the later segments only if this one now ends before the next one's base offset.
-      // Otherwise the truncation removed only unused preallocated space.
+      // Delete the later segments only if the truncated segment now ends before the next segment's
+      // base offset. If there is no such gap, the truncation removed only unused preallocated
+      // space.
       deleteSegmentsAfter(index);
     }
   }

@@ -8,8 +8,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Distinguishes a power loss from other corruption. If the file size reached the disk but some
- * pages did not, the file reads as zeros from the last flushed byte to the end of that page.
+ * Distinguishes a power loss from other corruption by looking for zero-filled pages. A power loss
+ * can persist a file's new size without the new data. The file then reads as zeros from the last
+ * flushed byte to the end of that page.
  */
 final class PowerLossZeroPageDetector {
   private static final int PAGE_BYTES = 4096;
@@ -43,8 +44,9 @@ final class PowerLossZeroPageDetector {
   }
 
   /**
-   * Returns true if the file really ends inside the batch at this position. Returns false if only
-   * the length field is corrupt, in which case the remaining bytes match the CRC.
+   * Returns true if the batch at this position is incomplete because the file ends inside it.
+   * Returns false if the rest of the file matches the batch's CRC, which means that only its length
+   * field is corrupt.
    */
   static boolean isPartialBatch(LogSegment segment, int position) {
     int size = segment.sizeInBytes();

@@ -24,8 +24,8 @@ final class RecordBatchRewriter {
   }
 
   /**
-   * Rewrites the readable bytes of {@code from} into {@code to}. Stops one record after the output
-   * exceeds {@code max.message.bytes}; the caller must reject such an incomplete batch.
+   * Rewrites the records in {@code from} as one batch in {@code to}. Stops early once the output
+   * exceeds {@code max.message.bytes}. The batch is then incomplete, and the caller must reject it.
    */
   static void rewrite(ByteBuf from, ByteBuf to, Compression codec, TopicConfig config)
       throws InvalidRecordException {

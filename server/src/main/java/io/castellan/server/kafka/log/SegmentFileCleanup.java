@@ -43,9 +43,9 @@ final class SegmentFileCleanup {
         SegmentFiles.delete(file);
       }
     }
-    // Compaction renames its outputs from .cleaned to .swap in descending offset order. A remaining
-    // .cleaned file means that the renaming did not finish, so the sources are still valid and the
-    // .swap files at or above it must be deleted.
+    // Compaction renames its new segments from .cleaned to .swap in descending offset order. If a
+    // .cleaned file remains, the renaming did not finish and the original segments are still valid.
+    // In that case delete the .swap files at or above that file's base offset.
     List<Path> swaps = new ArrayList<>();
     for (Path file : list(directory)) {
       String name = file.getFileName().toString();

@@ -42,8 +42,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   static final String MIN_PROTOCOL_VERSION = "2.7-IV2";
 
   /**
-   * The backoff before a change without a usable response is reported to the leader as having an
-   * unknown outcome.
+   * The delay before the partition leader is notified that the outcome of its ISR change is
+   * unknown, when AlterPartition got no usable response.
    */
   private static final int RETRY_MS = 100;
 
@@ -136,8 +136,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   }
 
   /**
-   * Maps an error code to a result. An error that says nothing about the partition state is
-   * reported as an unknown outcome, like a lost response.
+   * Converts an AlterPartition error code to a result. An error that leaves open whether the ISR
+   * change was applied, such as NOT_CONTROLLER, gives an unknown outcome, as a lost response does.
    */
   private static AlterPartitionResult errorResult(ErrorCode error) {
     return error == ErrorCode.NOT_CONTROLLER
@@ -286,8 +286,9 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   }
 
   /**
-   * Finishes a request and sends the next. Changes without a usable response are reported after a
-   * backoff, so that a failing controller is not flooded with retries.
+   * Completes an AlterPartition request and sends the next one. ISR changes that got no usable
+   * response are reported to their partitions only after a backoff, so that a failing controller is
+   * not flooded with retries.
    */
   private void finishRequest(Map<TopicPartition, PendingChange> unanswered) {
     if (unanswered.isEmpty()) {

@@ -72,8 +72,8 @@ public final class AuthorizerZkSession implements AutoCloseable {
   }
 
   /**
-   * Logs the result of loading the ACLs. Finding none is a warning, because a mistyped chroot is
-   * created automatically and then looks like one without ACLs.
+   * Logs the result of loading the ACLs. If there are none, it logs a warning, because the cause
+   * may be a mistyped chroot, which is created automatically and is therefore empty.
    */
   private KafkaAclStore onLoaded() {
     int resources = store.snapshot().acls().size();

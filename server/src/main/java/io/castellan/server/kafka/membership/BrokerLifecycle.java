@@ -69,7 +69,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   private long sessionId;
   private boolean closed;
 
-  /** The components that exist once the broker has joined. */
+  /** The components that are created when the broker joins the cluster. */
   private record Membership(
       BrokerZkRegistration registration, ControllerElector elector, DynamicConfigWatcher configs) {}
 
@@ -153,16 +153,17 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   /**
-   * Registers the broker, runs for controller, and stays in the cluster until {@link #close}.
+   * Registers the broker, takes part in the controller election, and stays in the cluster until
+   * {@link #close}.
    *
    * @param replicas this broker's replicas
-   * @param endpoints supplies the advertised endpoints on the controller lane, at each registration
-   *     and after {@link #updateRegistration}
-   * @param possibleDataLoss whether the logs may have lost records since the last run; called at
-   *     the same times
-   * @return a future that completes when a controller is known and, if it is this broker, the local
-   *     replicas have applied their states; it fails with {@link BrokerClusterJoinException} if the
-   *     broker ID is in use
+   * @param endpoints supplies the advertised endpoints. It is called on the controller lane at each
+   *     registration and after {@link #updateRegistration}.
+   * @param possibleDataLoss reports whether the logs may have lost records since the last run. It
+   *     is called whenever {@code endpoints} is.
+   * @return a future that completes when a controller is known. If this broker is the controller,
+   *     the future also waits until the local replicas have applied their leader and ISR state. It
+   *     fails with {@link BrokerClusterJoinException} if the broker ID is in use.
    */
   public CompletableFuture<Void> join(
       ReplicaStateChangeApplier replicas,

@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
  * <p>As in Apache Kafka, the znode is created empty and written in the same multi, so its data
  * version is 1. Its czxid is the broker epoch (KIP-380).
  *
- * <p>A killed broker holds its ID until its session expires. An Apache Kafka broker fails to start
- * until then. Castellan instead waits once for up to one session timeout.
+ * <p>The znode of a killed broker remains until its session expires. An Apache Kafka broker with
+ * the same ID fails to start during that time. Castellan instead waits up to one session timeout
+ * for the znode to disappear, and fails only if it is still there.
  */
 final class BrokerZkRegistration {
   private static final Logger log = LoggerFactory.getLogger(BrokerZkRegistration.class);
@@ -52,7 +53,7 @@ final class BrokerZkRegistration {
   /** Whether this session is known to own the znode. */
   private boolean registered;
 
-  /** Whether the content has changed since it was last written. */
+  /** Whether the broker's registration data has changed since it was last written to its znode. */
   private boolean outdated;
 
   /**
@@ -108,7 +109,8 @@ final class BrokerZkRegistration {
    */
   void register(LongConsumer done, Consumer<String> onFailure) {
     if (pollTimer != null) {
-      // Stop waiting for the broker ID to become free on behalf of the previous, expired session.
+      // Cancel the timer with which an earlier registration attempt, in a session that has since
+      // expired, was waiting for the broker ID to become free.
       pollTimer.cancel();
     }
     String path = BrokerZnode.path(brokerId);
@@ -130,8 +132,8 @@ final class BrokerZkRegistration {
   }
 
   /**
-   * Rewrites the registration, but only once this session is known to own it, so that another
-   * broker's is never overwritten.
+   * Rewrites the broker's registration znode. The write waits until this session is known to own
+   * the znode, so that another broker's registration is never overwritten.
    */
   void update() {
     if (!registered) {

@@ -57,8 +57,8 @@ final class DynamicConfigWatcher {
   private long lastSequence = -1;
 
   /**
-   * True during a full load. The load publishes everything at its end, so notifications wait until
-   * then; otherwise a value that the load read earlier would overwrite a newer one.
+   * True while all configs are being loaded. Change notifications are deferred until the load has
+   * published its results, which could otherwise overwrite a newer value with an older one.
    */
   private boolean loading;
 
@@ -213,9 +213,9 @@ final class DynamicConfigWatcher {
   /**
    * Loads all configs and removes the users whose znode is gone.
    *
-   * <p>A topic or broker without a znode keeps its config. Removing their last config leaves an
-   * empty znode, so a missing one may mean that ZooKeeper lost data, and falling back to the
-   * default retention could delete records.
+   * <p>A topic or broker whose config znode is missing keeps its cached config. Deleting all
+   * overrides leaves an empty znode, so a missing znode may mean that ZooKeeper lost data. Falling
+   * back to the default retention could then delete records.
    */
   private void readAll(Runnable done) {
     ClusterDelta delta = new ClusterDelta();
@@ -227,8 +227,8 @@ final class DynamicConfigWatcher {
                 EntityConfigZnode.TOPICS,
                 (topic, config) -> {
                   delta.putTopicConfig(topic, config);
-                  // Report every topic's config as changed, because a change between two ZooKeeper
-                  // sessions may have been missed.
+                  // Notify the listener of every topic's config, changed or not, because a change
+                  // notification may have been missed while the broker had no ZooKeeper session.
                   onTopicConfig.accept(topic, config);
                 },
                 () ->
@@ -267,8 +267,9 @@ final class DynamicConfigWatcher {
   }
 
   /**
-   * Removes the credentials and quotas of users that have no znode. The removal is published at
-   * once, so that it cannot overwrite a user that is created while the full load is in progress.
+   * Removes the credentials and quotas of users that have no znode. The removal is applied at once
+   * instead of at the end of the config reload, where it could remove a user that was created again
+   * in the meantime.
    */
   private void removeUsersExcept(List<String> znodeNames) {
     Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());

@@ -30,10 +30,10 @@ public final class FinalizedFeatureAdmin {
   /** Receives the feature levels that the live brokers support. */
   public interface SupportedFeaturesCallback {
     /**
-     * Accepts the result.
+     * Receives the feature levels that the live brokers support.
      *
-     * @param brokers the registered levels of each broker, empty for an unparsable registration;
-     *     null if the brokers cannot be listed
+     * @param brokers one map of feature ranges per broker, empty if its registration znode cannot
+     *     be parsed; null if the brokers cannot be listed
      */
     void accept(@Nullable List<Map<String, BrokerZnode.FeatureRange>> brokers);
   }

@@ -34,7 +34,10 @@ final class FinalizedFeatureWatcher {
     this.onUnsupported = onUnsupported;
   }
 
-  /** Reads and watches the znode. Called again in each new session. */
+  /**
+   * Reads the {@code /feature} znode and sets a watch on it. Called again in each new ZooKeeper
+   * session.
+   */
   void refresh() {
     znodes.exists( // exists() sets a watch even if the znode is missing.
         FeatureZnode.PATH,

@@ -44,7 +44,7 @@ final class KafkaClusterZnodeInitializer {
   }
 
   /**
-   * Runs all steps.
+   * Creates the chroot and the top-level znodes, then resolves the cluster ID and the broker ID.
    *
    * @param storedBrokerId the broker ID in meta.properties
    * @param done receives the cluster ID and the broker ID

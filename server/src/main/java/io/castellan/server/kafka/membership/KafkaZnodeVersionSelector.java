@@ -21,7 +21,10 @@ final class KafkaZnodeVersionSelector {
   private static final String OLD_CLUSTER_VERSION = "2.7";
   private static final String PRE_FEATURES_VERSION = "2.6";
 
-  /** Brokers before this version cannot read the feature znode that later ones write. */
+  /**
+   * The first Kafka release that writes version 2 of the {@code /feature} znode, which older
+   * brokers cannot read.
+   */
   private static final String FEATURE_ZNODE_V2_VERSION = "3.3";
 
   private KafkaZnodeVersionSelector() {}

@@ -25,10 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a broker in its cluster when Apache Kafka would parse a different chroot from {@code
- * zookeeper.connect} than the intended one, as in {@code /kafka # comment}. It checks in ZooKeeper
- * whether a cluster exists under the literal chroot. Runs on the startup thread, before the broker
- * exists.
+ * Detects a cluster that Apache Kafka created under an unintended ZooKeeper chroot, so that the
+ * broker stays in that cluster. For example, if {@code zookeeper.connect} ends in {@code /kafka #
+ * comment}, Apache Kafka treats the comment as part of the chroot. Runs on the startup thread,
+ * before the broker exists.
  */
 public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
   private static final Logger log = LoggerFactory.getLogger(MisparsedZkChrootDetector.class);
@@ -39,8 +39,8 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
   private MisparsedZkChrootDetector() {}
 
   /**
-   * Returns the config to start with. Connects to ZooKeeper only if the literal and intended
-   * chroots differ.
+   * Returns the broker config with the ZooKeeper chroot under which the cluster is stored. Connects
+   * to ZooKeeper only if the chroot as written has extra characters, such as a trailing comment.
    *
    * @throws BrokerClusterJoinException if ZooKeeper does not respond within the connection timeout
    */
@@ -57,9 +57,9 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
           new MisparsedZkChrootDetector()
               .clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
-    // Use the chroot as literally written only if the cluster ID under it matches the one in
-    // meta.properties. An earlier start that failed on a cluster ID mismatch may have left an
-    // unused cluster there.
+    // Use the chroot exactly as written in zookeeper.connect only if the cluster ID stored under it
+    // matches meta.properties. Otherwise it may be an unused cluster, left by an earlier start that
+    // failed on a cluster ID mismatch.
     String stored = config.storedClusterId();
     if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
       return config;

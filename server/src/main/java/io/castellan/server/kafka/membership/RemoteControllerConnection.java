@@ -29,9 +29,9 @@ final class RemoteControllerConnection {
   private @Nullable BrokerLivenessProbe livenessProbe;
 
   /**
-   * Creates the connection holder.
+   * Creates the object that manages the connection to a remote controller.
    *
-   * @param image supplies the current controller
+   * @param image supplies the cluster metadata, which names the current controller
    * @param listeners names the listener that is used to reach the controller
    * @param onControllerDown receives the ID of a controller whose process is down
    */
@@ -93,8 +93,8 @@ final class RemoteControllerConnection {
 
           @Override
           public void onRecovered() {
-            // Nothing to do when the former controller is reachable again, because ZooKeeper
-            // determines which broker is the controller now.
+            // Do nothing when a controller that was unreachable responds again. Whether it is still
+            // the controller is decided by the election in ZooKeeper.
           }
         });
   }

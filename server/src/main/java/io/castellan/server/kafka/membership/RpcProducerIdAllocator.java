@@ -136,7 +136,10 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
       }
     }
 
-    /** Marks the allocation as complete and returns true if it was not already. */
+    /**
+     * Marks this producer ID block allocation as complete and cancels its timeout. Returns false if
+     * it had already completed.
+     */
     private boolean tryComplete() {
       boolean first = !done;
       done = true;

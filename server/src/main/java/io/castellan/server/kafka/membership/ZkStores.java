@@ -78,17 +78,25 @@ public final class ZkStores {
         znodes, lane, format, metadataCache::publish, metadataCache::publishPending);
   }
 
-  /** Returns the ACL store, which loads and tracks ACLs only on request. */
+  /**
+   * Returns the ACL store. It does not read or watch the ACL znodes until {@code loadAndWatch()} is
+   * called.
+   */
   public KafkaAclStore aclStore() {
     return aclStore;
   }
 
-  /** Returns the delegation token store, which loads and tracks tokens only on request. */
+  /**
+   * Returns the delegation token store. It does not read or watch the token znodes until {@code
+   * loadAndWatch()} is called.
+   */
   public ZkDelegationTokenStore tokenStore() {
     return tokenStore;
   }
 
-  /** Returns a source of producer ID blocks on behalf of another broker. */
+  /**
+   * Returns an allocator that reserves producer ID blocks in ZooKeeper on behalf of another broker.
+   */
   public ProducerIdBlockSource producerIdBlocks(int otherBrokerId) {
     return new ZkProducerIdAllocator(znodes, lane, () -> otherBrokerId);
   }

@@ -142,7 +142,10 @@ public final class ZkTopicAdmin {
         });
   }
 
-  /** Creates the config and the topic in one multi, for the common case that neither exists. */
+  /**
+   * Creates the topic's config znode and the topic znode in one ZooKeeper multi, which succeeds in
+   * the common case that neither exists.
+   */
   private void createAtomically(
       String topic, TopicZnode znode, Map<String, String> config, Consumer<ErrorCode> done) {
     byte[] configData = EntityConfigZnode.encode(config);
@@ -159,7 +162,10 @@ public final class ZkTopicAdmin {
         });
   }
 
-  /** Checks for the topic first, because an existing topic's config must not be overwritten. */
+  /**
+   * Creates the topic only after checking that its znode does not exist, so that the config of an
+   * existing topic is not overwritten.
+   */
   private void createIfTopicAbsent(
       String topic, TopicZnode znode, byte[] configData, Consumer<ErrorCode> done) {
     znodes.exists(
@@ -176,7 +182,10 @@ public final class ZkTopicAdmin {
         });
   }
 
-  /** Creates a topic whose config znode was left by an earlier topic or prepared in advance. */
+  /**
+   * Creates a topic whose config znode already exists, and overwrites that znode. It may be left
+   * from a deleted topic or have been written in advance.
+   */
   private void createOverwritingConfig(
       String topic, TopicZnode znode, byte[] configData, Consumer<ErrorCode> done) {
     znodes.put(

@@ -26,7 +26,7 @@ public record BrokerImage(
     endpoints = List.copyOf(endpoints);
   }
 
-  /** Creates the image of a broker without possible data loss. */
+  /** Creates the metadata of a broker that has not reported possible data loss. */
   public BrokerImage(int id, long epoch, List<BrokerEndpoint> endpoints, @Nullable String rack) {
     this(id, epoch, endpoints, rack, false, 1);
   }

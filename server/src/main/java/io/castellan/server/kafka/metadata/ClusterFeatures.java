@@ -30,8 +30,8 @@ public final class ClusterFeatures {
   private ClusterFeatures() {}
 
   /**
-   * Returns the supported levels for this broker's registration. As in Apache Kafka, levels start
-   * at 1.
+   * Returns the range of supported levels of each feature, for this broker's registration znode. As
+   * in Apache Kafka, each range starts at level 1.
    */
   public static Map<String, BrokerZnode.FeatureRange> supportedLevels() {
     Map<String, BrokerZnode.FeatureRange> levels = new TreeMap<>();

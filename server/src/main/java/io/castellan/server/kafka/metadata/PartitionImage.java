@@ -29,7 +29,7 @@ public record PartitionImage(
     failedReplicas = List.copyOf(failedReplicas);
   }
 
-  /** Creates the image of a partition without failed replicas. */
+  /** Creates the metadata of a partition whose list of failed replicas is empty. */
   public PartitionImage(
       int partition,
       int leader,

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 public record GroupMetricsSnapshot(
     Map<String, Integer> states, int offsetCount, List<GroupLag> lags) {
 
-  /** Produces snapshots. */
+  /** Supplies snapshots of the group metrics. */
   public interface Source {
     /**
      * Collects a snapshot from the coordinator and the leaders of the consumed partitions. May be

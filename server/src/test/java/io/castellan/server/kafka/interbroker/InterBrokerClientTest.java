@@ -76,8 +76,8 @@ class InterBrokerClientTest {
   }
 
   /**
-   * On a connection whose SASL session has expired, the other broker would close the connection at
-   * the next request, leaving that request's outcome unknown.
+   * The client must reconnect before its SASL session expires. Otherwise the other broker would
+   * close the connection at the next request, and the outcome of that request would be unknown.
    */
   @Test
   void reconnectsBeforeSaslSessionExpires() throws Exception {

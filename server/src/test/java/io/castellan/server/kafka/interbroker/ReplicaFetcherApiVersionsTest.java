@@ -12,7 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaFetcherApiVersionsTest {
   /**
-   * The expected versions match Apache Kafka's from 0.11 on, the first release whose followers
+   * For inter.broker.protocol.version 0.11 and later, the expected request versions are those that
+   * Apache Kafka uses. Older values get the versions of 0.11, the first release whose followers
    * store records unchanged.
    */
   @ParameterizedTest

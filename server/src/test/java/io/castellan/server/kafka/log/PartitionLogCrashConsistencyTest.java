@@ -200,16 +200,17 @@ class PartitionLogCrashConsistencyTest {
   }
 
   /**
-   * An empty log is flushed when the future log of an empty partition is promoted. Its segment file
-   * is created only later, with the first record.
+   * A log can be flushed while it is empty, when an empty partition moves between log directories.
+   * Its segment file is created only with the first record, so the directory must then be fsynced
+   * again.
    */
   @Test
-  void directoryIsFsyncedAgainWhenFlushedEmptyLogGetsRecords() throws Exception {
+  void firstSegmentFileSurvivesPowerLossWhenLogWasFirstFlushedWhileEmpty() throws Exception {
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
     try (PartitionLogFixture test = PartitionLogFixture.create(disk.root())) {
       test.log.flush();
-      // Use no leader epoch, as in older formats, because writing the epoch checkpoint would also
-      // fsync the directory.
+      // Append without a leader epoch, as older message formats do. An epoch would cause a
+      // checkpoint write, whose fsync of the directory would hide the bug that this test looks for.
       ByteBuf first = PartitionLogFixture.batch(PartitionLogFixture.NOW, "first");
       assertTrue(
           test.log
@@ -387,8 +388,9 @@ class PartitionLogCrashConsistencyTest {
   }
 
   /**
-   * Returns every record written at each offset up to the step in progress. An offset has several
-   * after a truncation, which a power loss can undo until the next fsync.
+   * Returns, for each offset, every record that the workload has written there up to the current
+   * step. An offset can have several records if it was truncated and written again. A power loss
+   * before the next fsync may bring back an earlier one.
    */
   private static Map<Long, Set<String>> recordsEverWritten(
       List<ExpectedState> expectedStates, int next) {

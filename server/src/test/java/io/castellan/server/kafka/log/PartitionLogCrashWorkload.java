@@ -270,8 +270,9 @@ final class PartitionLogCrashWorkload {
   }
 
   /**
-   * Returns true if every producer still has a data record. Otherwise truncation would lose that
-   * producer's sequence number and the log would reject its next batch, as in Apache Kafka.
+   * Returns true if every producer still has a data record in the log. If one has none, a
+   * truncation loses its sequence number and the log rejects its next batch, as Apache Kafka's
+   * does.
    */
   private boolean allProducersHaveRecords() {
     return sequences.keySet().stream()

@@ -64,8 +64,8 @@ class PartitionLogDiskFullTest {
         } catch (StorageException e) {
           assertTrue(e.isFull(), () -> e + " seed " + seed);
           failures++;
-          // A segment roll may have written the first of the queued batches before the disk filled
-          // up. They are in the log but were never acknowledged.
+          // If the append rolled the segment, some queued batches may have been written before the
+          // disk filled up. Expect them in the log, although they were never acknowledged.
           long written = test.log.logEndOffset() - accepted.size();
           accepted.addAll(staged.subList(0, (int) written));
           sequences = nextSequences(before, test);

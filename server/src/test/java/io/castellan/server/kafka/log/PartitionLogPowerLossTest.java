@@ -115,7 +115,9 @@ class PartitionLogPowerLossTest {
     test.log.flush();
   }
 
-  /** Returns a directory with only the fsynced data. */
+  /**
+   * Simulates a power loss: returns a copy of the disk's contents that has only the fsynced data.
+   */
   private Path afterPowerLoss() throws IOException {
     PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
     replay.advanceTo(replay.end());

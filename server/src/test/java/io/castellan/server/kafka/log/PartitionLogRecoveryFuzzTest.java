@@ -28,12 +28,13 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
- * Opens and reads a partition's log in which one file is arbitrary: a segment, an index, a producer
- * snapshot, a checkpoint or a metadata file. The only permitted failure is a {@link
- * StorageException}, and a damaged side file never costs a record.
+ * Fuzzes log recovery by opening and reading a partition's log in which one file has arbitrary
+ * content: a segment, an index, a producer snapshot, a checkpoint or a metadata file. The only
+ * permitted failure is a {@link StorageException}. Damage to any file other than a segment must not
+ * lose records.
  *
- * <p>Input: a byte that selects how the broker stopped, a byte that selects the file, and its
- * content.
+ * <p>The input is a byte that selects how the broker stopped, a byte that selects the file, and the
+ * file's content.
  */
 class PartitionLogRecoveryFuzzTest implements FuzzTarget {
   private static final String CHECKPOINT_FILE = "recovery-point-offset-checkpoint";

@@ -101,7 +101,7 @@ class PartitionLogRecoveryTest {
    * data lost in a power failure.
    */
   @Test
-  void keepsOffsetGapBelowRecoveryPoint() throws Exception {
+  void recoveryDoesNotTruncateAtOffsetGapBelowRecoveryPoint() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       removeLastBatchOfFirstSegment(test);
       test.crash();
@@ -113,8 +113,8 @@ class PartitionLogRecoveryTest {
   }
 
   /**
-   * Apache Kafka can compact segments above the recovery point, so an offset gap below the cleaner
-   * offset is not data loss either.
+   * Apache Kafka can compact segments above the recovery point, so recovery must not mistake an
+   * offset gap below the cleaner offset for data loss.
    */
   @Test
   void keepsOffsetGapBelowCleanerOffset() throws Exception {
@@ -180,9 +180,9 @@ class PartitionLogRecoveryTest {
         try {
           test.crash();
           List<String> remaining = test.readAll();
-          // A flipped bit that the CRC does not cover can only change an offset, and recovery
-          // accepts that only if the offsets still ascend. The remaining records are therefore
-          // intact.
+          // Recovery may drop records but must never add any. The records that remain are intact,
+          // because the CRC covers their content. At most an offset has changed, which recovery
+          // accepts only if the offsets still ascend.
           assertTrue(remaining.size() <= all.size(), "seed " + seed);
           if (remaining.size() < all.size()) {
             truncated++;
@@ -208,7 +208,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void recoveryAfterProcessCrashScansOnlyFromSavedStartOffset() throws Exception {
+  void recoveryAfterProcessCrashScansOnlyBatchesAfterRecoveryCheckpoint() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "index.interval.bytes", "50")) {
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "a", "b"), 3);
@@ -241,7 +241,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void recoveryResumesFromSavedOffsetAtEndOfPreallocatedSegment() throws Exception {
+  void recoverySkipsCheckpointedBatchesInPreallocatedSegment() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.appendValues(PartitionLogFixture.NOW, "a");
@@ -261,7 +261,7 @@ class PartitionLogRecoveryTest {
    * the file descriptors.
    */
   @Test
-  void failureToSaveRecoveryStartOffsetKeepsPreviousOneValid() throws Exception {
+  void recoveryUsesPreviousRecoveryCheckpointIfWritingNewOneFailed() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(PartitionLogFixture.NOW, "a");
       assertTrue(test.log.maybeWriteRecoveryMark(0));
@@ -269,8 +269,8 @@ class PartitionLogRecoveryTest {
       Files.createDirectory(test.directory.resolve(MidSegmentRecoveryPointFile.FILE + ".tmp"));
       assertFalse(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(PartitionLogFixture.NOW, "c");
-      // Corrupt a batch before the saved starting point, which recovery would notice only if it
-      // scanned the whole segment.
+      // Corrupt a batch before the checkpointed offset at which recovery starts. Recovery would
+      // notice the corruption only if it scanned the whole segment.
       flipBit(test, 70);
       test.crash();
       assertEquals(3, test.log.logEndOffset());
@@ -282,7 +282,7 @@ class PartitionLogRecoveryTest {
    * retry would append those records again.
    */
   @Test
-  void recoveryFromSavedOffsetKeepsProducersWhoseRecordsWereDeleted() throws Exception {
+  void crashRecoveryKeepsStateOfProducerWhoseRecordsWereDeleted() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "a"));
       test.append(PartitionLogFixture.producerBatch(8, 0, 0, false, "b"));
@@ -295,7 +295,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void ignoresRecoveryStartOffsetSavedBeforeTruncation() throws Exception {
+  void recoveryIgnoresRecoveryCheckpointWrittenBeforeLogWasTruncated() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a"), 3);
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "lost"), 3);
@@ -305,8 +305,8 @@ class PartitionLogRecoveryTest {
       test.log.truncateTo(1, PartitionLogFixture.NOW);
       assertFalse(Files.exists(file));
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "b"), 4);
-      // Restore the castellan.mark file, to simulate a truncation by Apache Kafka, which leaves
-      // that file in place.
+      // Put back the file that stores where crash recovery starts. This simulates a truncation by
+      // Apache Kafka, which does not know that file and so does not delete it.
       Files.write(file, mark);
       test.crash();
       assertEquals(List.of("0:a", "1:b"), test.readAll());
@@ -520,7 +520,8 @@ class PartitionLogRecoveryTest {
                 || name.contains("99."),
             name);
       }
-      // A completed .swap file replaces its source segment, whatever that contains.
+      // If no .cleaned file remains, the .swap file replaces the original segment, even if the
+      // original is corrupt.
       test.log.close();
       Files.move(
           test.directory.resolve(FIRST_SEGMENT + ".log"),

@@ -183,7 +183,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void logViewDetectsTruncationThatHappensAfterItWasTaken() throws Exception {
+  void readerDetectsTruncationAfterTakingSnapshotOfLogState() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "kept");
       LogView before = test.log.view();
@@ -351,7 +351,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void oldLogViewHandlesSegmentsDeletedAfterItWasTaken() throws Exception {
+  void readRacingWithSegmentDeletionReturnsRecordsOrOffsetOutOfRange() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(
             root, "segment.bytes", "1000", "index.interval.bytes", "50", "retention.ms", "1")) {
@@ -361,8 +361,9 @@ class PartitionLogTest {
       test.restart();
       LogView old = test.log.view();
       assertTrue(test.log.applyRetention(PartitionLogFixture.NOW) > 2);
-      // The segment was renamed for deletion. An open file stays readable, and a closed one must
-      // not be recreated under its old name.
+      // Retention has renamed the segment's files for deletion. The read must either use a file
+      // that is still open or fail with OFFSET_OUT_OF_RANGE. It must not recreate a file under the
+      // old name.
       LogReadResult renamed = old.read(5, 100, FetchIsolation.LOG_END, true);
       LogSegmentSlice slice = renamed.slice();
       if (slice == null) {

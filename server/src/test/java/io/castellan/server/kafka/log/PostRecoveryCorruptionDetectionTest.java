@@ -80,7 +80,7 @@ class PostRecoveryCorruptionDetectionTest {
    * Recovery must detect a corrupt base offset without the CRC, which does not cover that field.
    */
   @Test
-  void corruptBaseOffsetLosesOnlyThatBatch() throws Exception {
+  void repairRemovesOnlyTheBatchWhoseBaseOffsetIsCorrupt() throws Exception {
     try (PartitionLogFixture test = crashWithCorruptBatch(-1)) {
       try (FileChannel file =
           FileChannel.open(
@@ -95,7 +95,7 @@ class PostRecoveryCorruptionDetectionTest {
   }
 
   @Test
-  void checkOfIntactLogCompletesAndLetsRecoveryPointAdvance() throws Exception {
+  void recoveryPointAdvancesOnceBackgroundCrcCheckFindsNoCorruption() throws Exception {
     try (PartitionLogFixture test = crashWithCorruptBatch(-1)) {
       requireNonNull(test.log.pendingVerification()).verifyNextChunk();
       assertNull(test.log.pendingVerification());
@@ -114,7 +114,7 @@ class PostRecoveryCorruptionDetectionTest {
   }
 
   @Test
-  void readsRecoveryStartFileInVersion0Format() throws Exception {
+  void readsVersion0OfFileThatStoresWhereCrashRecoveryStarts() throws Exception {
     Files.write(
         root.resolve(MidSegmentRecoveryPointFile.FILE),
         HexFormat.of()

@@ -87,8 +87,8 @@ class RecordBatchFuzzTest implements FuzzTarget {
 
   @Override
   public long allocationLimitBytes(int inputBytes) {
-    // An LZ4 block buffer takes up to 4 MiB regardless of content, and each pass over the batch
-    // allocates one.
+    // The allocation limit is high because every pass over an LZ4 batch allocates a block buffer of
+    // up to 4 MiB, however small the batch is.
     return (96L << 20) + 4096L * inputBytes;
   }
 
@@ -132,7 +132,10 @@ class RecordBatchFuzzTest implements FuzzTarget {
     return true;
   }
 
-  /** Compresses the body of a batch, or wraps a legacy set, without looking at the records. */
+  /**
+   * Compresses the records of a batch, or wraps a legacy message set in a compressed wrapper
+   * message, without parsing the records.
+   */
   private static ByteBuf compress(ByteBuf plain, Compression codec) throws IOException {
     ByteBuf out = Unpooled.buffer();
     int magic = plain.getByte(plain.readerIndex() + RecordBatch.MAGIC_OFFSET);

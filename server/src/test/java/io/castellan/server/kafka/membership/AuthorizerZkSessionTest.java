@@ -36,7 +36,10 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   private AuthorizerZkSession session;
   private KafkaAclStore store;
 
-  /** Opens the session without an existing chroot and creates an ACL for one topic. */
+  /**
+   * Opens the authorizer's ZooKeeper session under a chroot that does not exist yet, and creates an
+   * ACL for one topic.
+   */
   @BeforeEach
   void open() throws Exception {
     session =
@@ -67,14 +70,14 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void reloadAfterSessionExpiryNoticesThatOnlyAclWasDeleted() throws Exception {
+  void reloadAfterSessionExpiryDetectsDeletionOfLastAcl() throws Exception {
     delete(path("first"));
     expireAndAwaitReload();
     assertEquals(Set.of(), protectedTopics());
   }
 
   @Test
-  void keepsAclsAndTracksChangesAfterZooKeeperDataLoss() throws Exception {
+  void keepsCachedAclsAndLoadsNewOnesAfterZooKeeperLosesAclZnodes() throws Exception {
     delete(path("first"));
     delete(FIRST_CHANGE);
     delete(CHANGES);

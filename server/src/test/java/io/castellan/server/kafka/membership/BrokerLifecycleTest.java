@@ -127,7 +127,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void controllerKeepsPartitionStateZnodesThatExistWhenTopicAppears() throws Exception {
+  void controllerUsesExistingPartitionStateZnodeOfNewlyCreatedTopic() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     String state =
         "{\"controller_epoch\":1,\"leader\":3,\"version\":1,\"leader_epoch\":7,\"isr\":[3]}";
@@ -202,8 +202,8 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   /**
-   * The only ISR member is offline, so the other replica is elected once the cluster default allows
-   * it.
+   * The only ISR member is offline. The out-of-sync replica must be elected as soon as unclean
+   * leader election is enabled as the cluster-wide default.
    */
   @Test
   void electsUncleanLeaderAsSoonAsClusterDefaultEnablesIt() throws Exception {
@@ -259,8 +259,9 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   /**
-   * Models a killed Apache Kafka broker, which stores no session ID and password with which its
-   * successor could close the session.
+   * Simulates a restart after an Apache Kafka broker was killed. Apache Kafka does not store its
+   * ZooKeeper session ID and password, so the new process cannot close the old session and must
+   * wait for it to expire.
    */
   @Test
   void waitsForSessionOfKilledBrokerToExpire() throws Exception {

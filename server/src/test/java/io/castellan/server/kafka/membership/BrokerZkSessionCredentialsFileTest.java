@@ -13,11 +13,11 @@ class BrokerZkSessionCredentialsFileTest {
   @TempDir Path dir;
 
   /**
-   * The session file is in one of several log directories, and the failure of that directory must
-   * not stop the broker.
+   * The file with the ZooKeeper session credentials is stored in one of the log directories. A
+   * failure of that directory must not stop the broker.
    */
   @Test
-  void toleratesDiskFailure() throws Exception {
+  void readWriteAndClearDoNotThrowOnDiskFailure() throws Exception {
     FaultyDisk disk = FaultyDisk.over(dir);
     BrokerZkSessionCredentialsFile file =
         new BrokerZkSessionCredentialsFile(disk.root().resolve("session"));

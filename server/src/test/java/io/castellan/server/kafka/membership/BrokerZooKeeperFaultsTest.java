@@ -72,7 +72,8 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     }
     awaitImage(broker, image -> image.userConfigs().size() == 3);
 
-    // These changes have no notifications, so only the reload can find them.
+    // Change these znodes without a config change notification, so that the broker sees the changes
+    // only when it reloads all configs after its session expires.
     delete("/config/users/deleted");
     put("/config/users/unparsable", "{");
 
@@ -82,7 +83,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void keepsRetentionConfigsWhoseZnodesWereLostBetweenSessions() throws Exception {
+  void retentionConfigsStayInEffectIfZnodesAreMissingAfterSessionExpiry() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     awaitImage(broker, image -> leads(image, "t", 0));
@@ -114,7 +115,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void keepsConfigChangeThatArrivesDuringReload() throws Exception {
+  void appliesConfigChangeMadeWhileConfigsReloadAfterSessionExpiry() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     assertEquals(
         ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(BROKER)))));
@@ -122,7 +123,8 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     awaitImage(broker, image -> image.brokerConfig("3").containsValue("2"));
     long epoch = broker.controllerClient().brokerEpoch();
 
-    // The reload reads broker configs before topic configs, so it has the old value by now.
+    // Change the broker config while the broker is reloading topic configs. Broker configs are
+    // reloaded first, so the broker has already read the old value.
     stateChangeApplier.onNextTopicConfig(
         () -> {
           put("/config/brokers/3", "{\"version\":1,\"config\":{\"log.cleaner.threads\":\"4\"}}");

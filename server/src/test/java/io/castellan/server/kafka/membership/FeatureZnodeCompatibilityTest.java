@@ -25,7 +25,7 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
   private static final String VERSION = "inter.broker.protocol.version";
 
   @Test
-  void adoptsZnodeFormatOfOldCluster() throws Exception {
+  void brokerJoiningKafka26ClusterDoesNotAssignTopicIds() throws Exception {
     BrokerLifecycle oldBroker = newBroker(settings(Map.of(VERSION, "2.6")), null);
     oldBroker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
     oldBroker.join(stateChangeApplier, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
@@ -37,7 +37,7 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void warnsWhenConfiguredProtocolVersionIsNewerThanClusterZnodeFormat() throws Exception {
+  void warnsWhenInterBrokerProtocolVersionIsNewerThanFeatureZnodeImplies() throws Exception {
     put("/feature", "{\"features\":{},\"version\":1,\"status\":1}");
     Logger logger = (Logger) LoggerFactory.getLogger(KafkaZnodeVersionSelector.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();

@@ -12,17 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A records payload that stays in its segment file and is sent with sendfile. A small payload is
- * copied into the response buffer instead, which takes one system call and one packet instead of
- * three, each of which would wake the client.
+ * The records of a Fetch response, sent directly from the segment file with sendfile. Small
+ * payloads are copied into the response buffer instead. The response then takes one system call and
+ * one packet rather than three, so the client wakes up only once.
  */
 public final class LogSliceFetchPayload implements RecordsPayload {
   private static final Logger log = LoggerFactory.getLogger(LogSliceFetchPayload.class);
 
   /**
-   * The largest total size of records that is copied into the response buffer. Up to this size, two
-   * copies cost less than two extra packets. The limit applies to all records of a response
-   * together, which bounds the memory held for a consumer of many partitions that does not read.
+   * The most record bytes that a Fetch response copies into its buffer instead of using sendfile.
+   * Up to this size, copying is cheaper than the two extra packets that sendfile causes. The limit
+   * covers all partitions of a response together, which bounds the memory held for a consumer that
+   * stops reading.
    */
   private static final int MAX_COPY_BYTES = 32 * 1024;
 

@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * @param error the error, or {@code NONE}
  * @param view the log snapshot that was read, or null on error
  * @param slice the batches in their stored form; at most one of this and {@code records} is set
- * @param records the batches after down-conversion or wrapped for a backfill
+ * @param records the batches if they were down-converted, or prepared for a client that is catching
+ *     up from disk
  * @param maxBytes the size limit that applied to this partition
  * @param aborted the aborted transactions among the batches, or null unless the fetch is
  *     read_committed
@@ -54,7 +55,10 @@ record PartitionFetchResult(
 
   private static final int NO_PREFERRED_REPLICA = -1;
 
-  /** Errors that occur before any log is read. */
+  /**
+   * The errors that a fetched partition gets before its log is read, because it is unknown or the
+   * client is not authorized.
+   */
   private static final Set<ErrorCode> PRE_READ_ERRORS =
       Set.of(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

@@ -86,8 +86,8 @@ public final class JoinGroupHandler
       // run on the calling thread if the coordinator's lane is idle.
       groups.submitBrief(request.groupId(), task, onError);
     } else {
-      // A static member's join may write the whole group's metadata, so it always runs on the
-      // coordinator lane's own thread.
+      // A static member's JoinGroup may write the whole group's metadata, which is too slow to run
+      // on the calling thread. It is therefore always queued on the coordinator's lane.
       groups.submit(request.groupId(), task, onError);
     }
   }

@@ -180,8 +180,9 @@ final class LegacyZkOffsetsHandler {
   }
 
   /**
-   * Runs a callback once all asynchronous operations have finished. The caller counts as one more
-   * operation, so the callback cannot run while operations are still being added.
+   * Runs a callback once all asynchronous operations have finished. The count starts at one, and
+   * the caller decrements it after starting the last operation, so that the callback cannot run too
+   * early.
    */
   private static final class Countdown {
     private final AtomicInteger pending = new AtomicInteger(1);

@@ -32,8 +32,8 @@ public final class ListGroupsHandler
       RequestContext context,
       ListGroups.Request request,
       KafkaResponder<ListGroups.Response> responder) {
-    // The shards add to the result list one after another, each on its own lane, so the list is
-    // never accessed concurrently.
+    // The group coordinator shards are visited one at a time, so the result list is never accessed
+    // concurrently, although each shard runs on its own lane.
     boolean canDescribeCluster =
         context.canDescribe(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME);
     Set<String> states = ignoringCase(request.statesFilter());

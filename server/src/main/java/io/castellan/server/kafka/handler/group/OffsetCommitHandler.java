@@ -139,7 +139,10 @@ public final class OffsetCommitHandler
         retentionTimeMs == UNSET ? UNSET : commitTimeMs + retentionTimeMs);
   }
 
-  /** Fills in the coordinator's results for the partitions that passed validation. */
+  /**
+   * Returns one error code per partition: the validation error if there is one, and otherwise the
+   * group coordinator's result for the commit.
+   */
   public static List<ErrorCode> merge(List<ErrorCode> checked, List<ErrorCode> committed) {
     List<ErrorCode> merged = new ArrayList<>(checked.size());
     int next = 0;

@@ -98,8 +98,9 @@ public final class OffsetFetchHandler
   }
 
   /**
-   * Returns the topic authorization check. Denials are logged only for topics that the request
-   * lists; others are silently filtered out.
+   * Returns a predicate that tests whether the client may describe a topic. A denial is logged only
+   * if the request named its topics. If it asked for all offsets, unauthorized topics are omitted
+   * silently.
    */
   private static Predicate<String> topicFilter(RequestContext context, boolean topicsListed) {
     return topic ->

@@ -98,8 +98,9 @@ final class OffsetFetchQuery {
   }
 
   /**
-   * Removes duplicate partitions. An entry costs four bytes in the request, but its committed
-   * metadata can add kilobytes to the response.
+   * Removes duplicate partitions from an OffsetFetch request. Otherwise a small request could
+   * produce a huge response, because each four-byte partition index can return kilobytes of offset
+   * metadata.
    */
   private static <T> List<RequestedTopic> deduplicate(
       List<T> topics,

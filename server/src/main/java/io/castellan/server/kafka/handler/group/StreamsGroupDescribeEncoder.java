@@ -46,7 +46,10 @@ final class StreamsGroupDescribeEncoder {
         ASSIGNOR);
   }
 
-  /** Returns the names of all topics that the description would reveal. */
+  /**
+   * Returns the names of all topics that a StreamsGroupDescribe response for this group would
+   * reveal.
+   */
   static Set<String> topics(DescribedStreamsGroup group) {
     Set<String> names = new TreeSet<>();
     StreamsGroupRecord.Topology topology = group.topology();

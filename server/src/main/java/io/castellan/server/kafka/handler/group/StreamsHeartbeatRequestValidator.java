@@ -45,8 +45,9 @@ final class StreamsHeartbeatRequestValidator {
   }
 
   /**
-   * Limits the size of the client tags and the topology. Apache Kafka has no such check, and
-   * instead fails every request batched with the oversized one.
+   * Rejects a heartbeat whose client tags or topology are too large. Apache Kafka has no such
+   * check: there, an oversized record fails every request whose records share its batch in the
+   * coordinator's log.
    */
   static void checkSize(Request request) throws StreamsGroupException {
     String tagsError =

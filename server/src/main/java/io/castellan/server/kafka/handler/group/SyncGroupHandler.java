@@ -53,8 +53,8 @@ public final class SyncGroupHandler
             assignments);
     CoordinatorRuntime.Task<GroupCoordinatorShard> task =
         (shard, nowMs, out) -> {
-          // The request frame counts against the memory limit while the task is queued. Release it
-          // now, because the sync may wait for minutes.
+          // The request's buffer counts against the request memory limit until it is released.
+          // Release it now, because the SyncGroup response may be delayed for minutes.
           context.releaseFrame();
           shard
               .classic()

@@ -99,8 +99,8 @@ public final class ApiVersionsHandler
                   new ApiVersions.Response.SupportedFeatureKey(name, (short) 0, max.shortValue())));
     }
     List<ApiVersions.Response.FinalizedFeatureKey> finalized = new ArrayList<>();
-    // Omit the built-in features for older clients: the features tool of Kafka 2.7 would show them
-    // as finalized but unsupported.
+    // For older ApiVersions requests, omit the features that are always enabled in Castellan. The
+    // kafka-features.sh tool of Kafka 2.7 would show them as finalized but unsupported.
     boolean includeBuiltIn = current.epoch() >= 0 && context.version() >= FIRST_WITH_LEVEL_0;
     Map<String, Integer> finalizedLevels =
         new TreeMap<>(includeBuiltIn ? ClusterFeatures.FIXED_LEVELS : Map.of());

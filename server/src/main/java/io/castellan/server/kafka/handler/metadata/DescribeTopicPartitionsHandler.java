@@ -168,7 +168,9 @@ public final class DescribeTopicPartitionsHandler implements KafkaApiHandler<Req
           partition.leaderEpoch(),
           partition.replicas(),
           partition.isr(),
-          List.of(), // The schema allows null here, but the Java client fails on it.
+          // Send an empty list of eligible leader replicas. The schema allows null, but the Java
+          // client fails on it.
+          List.of(),
           List.of(),
           view.offlineReplicas(partition));
     }

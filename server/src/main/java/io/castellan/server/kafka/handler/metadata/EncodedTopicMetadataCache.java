@@ -35,7 +35,10 @@ import org.jspecify.annotations.Nullable;
  * encode.
  */
 final class EncodedTopicMetadataCache {
-  /** Maximum number of listener and version combinations. Exceeding it clears the cache. */
+  /**
+   * The maximum number of (listener, Metadata version) pairs for which encoded topics are cached.
+   * Exceeding it clears the cache.
+   */
   private static final int MAX_CACHE_KEYS = 16;
 
   /** Clients with the same listener and version get identical topic entries. */
@@ -60,7 +63,7 @@ final class EncodedTopicMetadataCache {
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
   private final ConcurrentHashMap<CacheKey, CacheEntry> entries = new ConcurrentHashMap<>();
 
-  /** Returns the entries of all topics. */
+  /** Returns the topic list of a Metadata response for all topics. */
   List<Topic> all(TopicMetadataBuilder builder) {
     return new WrittenList<>() {
       private @Nullable List<TopicImage> images;
@@ -86,10 +89,10 @@ final class EncodedTopicMetadataCache {
   }
 
   /**
-   * Returns the entries of the given topics.
+   * Returns the topic list of a Metadata response for the given topics.
    *
-   * @param topics for each topic, a {@link TopicImage} if its entry is the same for all clients,
-   *     otherwise the {@link Topic} entry itself
+   * @param topics for each topic, either a {@link TopicImage}, whose encoding is cached and shared
+   *     by all clients, or a {@link Topic} that was built for this client
    */
   List<Topic> selected(TopicMetadataBuilder builder, List<Record> topics) {
     return new WrittenList<>() {
@@ -154,9 +157,8 @@ final class EncodedTopicMetadataCache {
     }
 
     /**
-     * Returns whether this cache entry is still usable: the live brokers are unchanged, and it
-     * holds no more topics than the cluster has, which would mean that deleted topics have piled
-     * up.
+     * Returns whether this cached topic metadata is still usable. It is not if the live brokers
+     * have changed, or if deleted topics have made the cache hold more topics than the cluster has.
      */
     boolean isValidFor(ClusterImage image) {
       return brokers == image.brokers() && encodedTopics.size() <= image.topics().size();
@@ -183,7 +185,10 @@ final class EncodedTopicMetadataCache {
       }
     }
 
-    /** Returns the concatenated entries of all topics. The caller must release the buffer. */
+    /**
+     * Returns the encoded Metadata response entries of all topics in one buffer, which the caller
+     * must release.
+     */
     ByteBuf all(TopicMetadataBuilder builder) {
       Map<String, TopicImage> topics = builder.image().topics();
       EncodedTopicList cached = allTopics.get();

@@ -140,8 +140,8 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
         if (existing == null) {
           return errorById(requested.topicId(), ErrorCode.UNKNOWN_TOPIC_ID);
         }
-        // As in Apache Kafka, topic IDs are not secret, but an unauthorized client must not learn
-        // the name.
+        // If the client may not describe the topic, return its ID but not its name. As in Apache
+        // Kafka, topic IDs are not secret.
         return context.authorizeTopic(KafkaAclOperation.DESCRIBE, existing.name())
             ? existingTopic(existing)
             : errorById(requested.topicId(), ErrorCode.TOPIC_AUTHORIZATION_FAILED);

@@ -75,8 +75,8 @@ final class InFlightProduceRequest {
     }
 
     /**
-     * Called when the batch is written and only waits for replication, so that the request's memory
-     * is released early.
+     * Called once the batch is in the log, so that the request's memory can be released without
+     * waiting for replication.
      */
     @Override
     public void run() {
@@ -110,8 +110,8 @@ final class InFlightProduceRequest {
     int topics = request.topicData().size();
     this.topicNames = new @Nullable String[topics];
     this.results = new LogAppendResult[topics][];
-    // Start the count of pending batches at one, so that the response is not sent before all
-    // appends have started.
+    // The count of pending batches includes one extra until all appends have been started, so that
+    // the response is not sent too early.
     int count = 1;
     for (int t = 0; t < topics; t++) {
       results[t] = new LogAppendResult[request.topicData().get(t).partitionData().size()];
@@ -201,7 +201,8 @@ final class InFlightProduceRequest {
   }
 
   /**
-   * Checks the restrictions that depend on the request version. The log validates everything else.
+   * Checks that this Produce version allows the records' message format and compression codec. The
+   * log validates everything else.
    */
   private ErrorCode checkFormat(ByteBuf records) {
     int index = records.readerIndex();

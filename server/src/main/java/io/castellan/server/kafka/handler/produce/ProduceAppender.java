@@ -151,7 +151,10 @@ public final class ProduceAppender {
     return new LogAppendResult(clientError, message, List.of(), -1, -1, -1, -1, false);
   }
 
-  /** Maps a coordinator error to one that producers of this version handle correctly. */
+  /**
+   * Maps a transaction coordinator error to one that a client of this Produce version handles
+   * correctly.
+   */
   private static ErrorCode toProducerError(ErrorCode error, int version) {
     return error == ErrorCode.CONCURRENT_TRANSACTIONS && version >= ADDED_SINCE
         ? error

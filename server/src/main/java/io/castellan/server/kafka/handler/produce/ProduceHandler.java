@@ -36,11 +36,12 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
    * Creates the handler.
    *
    * @param registry the partitions that this broker hosts
-   * @param cluster looks up the other partitions
+   * @param cluster looks up the partitions that this broker does not host
    * @param appender appends the batches
    * @param topicStats records produce metrics
-   * @param onTopicWithoutId called when a producer sends the zero topic ID; it should stop
-   *     advertising the versions that need topic IDs before the producer reconnects
+   * @param onTopicWithoutId called when a producer sends the all-zero topic ID. The callback should
+   *     stop the broker from advertising the Produce versions that need topic IDs before the
+   *     producer reconnects.
    */
   public ProduceHandler(
       HostedPartitionRegistry registry,

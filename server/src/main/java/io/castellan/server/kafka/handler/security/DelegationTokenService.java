@@ -67,7 +67,8 @@ public final class DelegationTokenService {
   }
 
   /**
-   * Returns the requester for the response, or an empty principal if the version has no such field.
+   * Returns the token requester to put in the response, or an empty principal if this API version
+   * has no requester field.
    */
   static Principal requesterForResponse(Principal requester, RequestContext context) {
     return context.version() >= FIRST_WITH_REQUESTER ? requester : NO_REQUESTER;

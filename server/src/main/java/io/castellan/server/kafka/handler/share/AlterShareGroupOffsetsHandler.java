@@ -142,8 +142,8 @@ public final class AlterShareGroupOffsetsHandler
   }
 
   /**
-   * Records in the group that the partitions are initialized, so that it does not initialize them
-   * again when it first consumes them.
+   * Records in the share group's metadata that these partitions have share state, so that the group
+   * does not initialize their start offsets again when it first consumes them.
    */
   private void markInitialized(
       String groupId,
@@ -194,8 +194,8 @@ public final class AlterShareGroupOffsetsHandler
   }
 
   /**
-   * Builds the response. A retriable partition error becomes a top-level error, because clients
-   * retry only on those.
+   * Builds the response. If any partition has a retriable error, the whole request fails with
+   * COORDINATOR_LOAD_IN_PROGRESS, because clients retry only on top-level errors.
    */
   private static AlterShareGroupOffsets.Response response(
       String groupId, List<AlterShareGroupOffsets.Response.Topic> topics) {

@@ -23,13 +23,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ShareFetch request in progress: applies the member's acknowledgements, then acquires records
- * from one partition after another, and if none has any, waits and tries again. Owned by the
- * connection's event loop.
+ * A ShareFetch request in progress. It applies the member's acknowledgements and then acquires
+ * records from one partition after another. If no partition has records, it waits and tries again.
+ * Owned by the connection's event loop.
  *
- * <p>Only one pass over the partitions runs at a time. A partition that was empty may wake the
- * request while later ones are still being read; a second pass could then respond with what the
- * first has acquired. A wake-up is therefore handled only after the pass has finished.
+ * <p>Only one pass over the partitions runs at a time. If records arrive in an empty partition
+ * while later partitions are still being read, the retry waits until that pass has finished.
+ * Otherwise the retry could send a response while the first pass is still acquiring records.
  */
 final class DelayedShareFetch {
   /** The acquire mode with a strict record limit (KIP-1206). */
@@ -138,8 +138,8 @@ final class DelayedShareFetch {
   }
 
   /**
-   * Checks whether the minimum number of bytes is available before any record is locked for the
-   * member.
+   * Checks whether the partitions can supply the request's minimum number of bytes. This happens
+   * before any record is acquired, so that a waiting fetch holds no record locks.
    */
   private void checkMinBytes(int index, int missingBytes, ShareFetchWaiter waiter) {
     boolean belowMinBytes = missingBytes > 0 && mayWait();
@@ -216,9 +216,9 @@ final class DelayedShareFetch {
   }
 
   /**
-   * Prepares to wake this fetch when the partition gets new records. The partition's byte counter
-   * is sampled before the log is read, so that no append is missed; see {@link
-   * DelayedFetchTrigger}.
+   * Prepares to wake this fetch when the partition gets new records. The partition's count of
+   * readable bytes is noted before the log is read, so that an append during the read is not
+   * missed; see {@link DelayedFetchTrigger}.
    */
   private void watch(HostedPartitionHandle partition) {
     long bytesBefore = partition.readableBytes();
@@ -259,8 +259,8 @@ final class DelayedShareFetch {
 
   private void onWoken() {
     if (trigger != null) {
-      // Retry only if the fetch is waiting. If trigger is null, the partitions are still being
-      // read, and the wake-up is handled when that finishes.
+      // Retry only if the ShareFetch is delayed. If it is still reading partitions, it checks for
+      // this wake-up itself when the reads finish.
       stopWaiting();
       tryComplete();
     }

@@ -118,8 +118,8 @@ public final class DeleteShareGroupOffsetsHandler
             keys.size(), errors -> responder.send(response(context, request, ids, initialized)));
     for (int i = 0; i < keys.size(); i++) {
       int resultIndex = i;
-      // Errors are ignored: leftover state is overwritten when the group initializes the partition
-      // again.
+      // Ignore a failure to delete the share state, because leftover state is overwritten when the
+      // group initializes the partition again.
       store.delete(keys.get(i), error -> outcomes.set(resultIndex, error));
     }
   }

@@ -56,7 +56,10 @@ final class ShareConsumerRequestContext {
     return sharePartitionManager;
   }
 
-  /** Returns a collector of the current leaders of partitions that this broker does not lead. */
+  /**
+   * Returns an empty collector of leader hints, with which the response names the current leader of
+   * each partition that this broker does not lead.
+   */
   PartitionLeaderHints newLeaderHints() {
     return new PartitionLeaderHints(partitions, context.listenerName(), true);
   }

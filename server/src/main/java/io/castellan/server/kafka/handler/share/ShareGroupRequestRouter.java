@@ -29,7 +29,8 @@ record ShareGroupRequestRouter(CoordinatorRouter<GroupCoordinatorShard> shards) 
   }
 
   /**
-   * Submits an admin operation, creating the share group only if no group of any type has that ID.
+   * Submits an admin operation to a share group. The group is created first if no group of any type
+   * has that ID.
    */
   void submitOrCreate(String groupId, Task task, Consumer<ErrorCode> onError) {
     dispatch(groupId, shard -> !shard.hasGroup(groupId), task, onError);

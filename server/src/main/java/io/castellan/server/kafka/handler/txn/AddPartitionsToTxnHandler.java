@@ -27,13 +27,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Handles AddPartitionsToTxn: adds partitions to a producer's transaction, which starts with the
- * first one (KIP-98). If any partition does not exist, none is added.
+ * Handles AddPartitionsToTxn: adds partitions to a producer's transaction. Adding the first
+ * partition starts the transaction (KIP-98). If any partition does not exist, none is added.
  *
  * <p>Versions 0 to 5. Version 2 adds {@code PRODUCER_FENCED}. From version 4 the request comes from
- * partition leaders, covers several transactions, and may only verify that a partition is in one; a
- * transaction that they add to bumps the producer epoch when it ends (KIP-890). Version 5 returns
- * {@code TRANSACTION_ABORTABLE} for a partition that is not in the transaction.
+ * partition leaders and covers several transactions. A leader either verifies that a partition is
+ * in the transaction or adds it. If a leader adds it, the producer epoch is bumped when the
+ * transaction ends (KIP-890). Version 5 returns {@code TRANSACTION_ABORTABLE} for a partition that
+ * is not in the transaction.
  */
 public final class AddPartitionsToTxnHandler
     implements KafkaApiHandler<AddPartitionsToTxn.Request, AddPartitionsToTxn.Response> {

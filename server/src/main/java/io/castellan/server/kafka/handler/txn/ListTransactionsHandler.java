@@ -52,8 +52,8 @@ public final class ListTransactionsHandler
       return;
     }
     Predicate<TransactionMetadata> filter = filter(request);
-    // The shards add to the list one after another, each on its own lane, so there is no concurrent
-    // access.
+    // The transaction coordinator shards are visited one at a time, so the list is never accessed
+    // concurrently, although each shard runs on its own lane.
     List<TransactionState> listed = new ArrayList<>();
     transactions.forEach(
         (shard, nowMs, out) -> {
@@ -74,8 +74,8 @@ public final class ListTransactionsHandler
           } else if (pattern == null) {
             responder.send(successResponse(unknownStates, listed));
           } else {
-            // Match on a background thread, because a slow expression would block the coordinator
-            // lanes.
+            // Match the transactional IDs against the regular expression on a background thread,
+            // because a slow match would block the coordinator lanes.
             new TimeSlicedRegexFilter<>(
                     BlockingTaskThreadPools.cpu(), pattern, TransactionState::transactionalId)
                 .search(

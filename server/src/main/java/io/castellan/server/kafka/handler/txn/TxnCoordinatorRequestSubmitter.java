@@ -17,7 +17,10 @@ final class TxnCoordinatorRequestSubmitter {
   private final ProducerIdManager ids;
   private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
 
-  /** A coordinator operation that can be run again. */
+  /**
+   * A transaction coordinator operation that is retried with a new producer ID if it turns out to
+   * need one.
+   */
   interface Request {
     /**
      * Runs the operation on the shard's lane.

@@ -128,8 +128,8 @@ public final class TxnOffsetCommitHandler
                 Collections.nCopies(offsets.size(), toClientError(error, context.version())));
     TopicImage offsetsTopic = image.topic(ConsumerOffsetsTopic.NAME);
     if (offsetsTopic == null) {
-      // This broker does not know __consumer_offsets, so it coordinates no group. Return
-      // NOT_COORDINATOR, because another broker may have newer metadata.
+      // __consumer_offsets is missing from this broker's metadata, so this broker coordinates no
+      // group. Return NOT_COORDINATOR, because another broker may have newer metadata.
       onError.accept(ErrorCode.NOT_COORDINATOR);
       return;
     }

@@ -67,8 +67,8 @@ public record CleanableRange(
   }
 
   /**
-   * Returns the base offset of the first closed dirty segment that has a record newer than the
-   * threshold.
+   * Returns the base offset of the first closed segment that is not yet compacted and has a record
+   * newer than {@code thresholdMs}.
    */
   private static long firstOffsetNewerThan(LogView view, long firstDirtyOffset, long thresholdMs) {
     LogSegment[] segments = view.segments();

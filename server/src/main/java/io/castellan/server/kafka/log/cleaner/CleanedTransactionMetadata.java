@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * a marker later in the log. Not thread-safe.
  */
 final class CleanedTransactionMetadata {
-  /** An aborted transaction whose first offset the scan has passed. */
+  /** An aborted transaction that is still open at the offset that compaction has reached. */
   private static final class OngoingAbortedTxn {
     final AbortedTxn txn;
     boolean hasRecords;
@@ -38,16 +38,19 @@ final class CleanedTransactionMetadata {
   private final Consumer<AbortedTxn> onRetainedAbort;
 
   /**
-   * Creates an empty tracker.
+   * Creates an empty tracker of the transactions seen during compaction.
    *
-   * @param onRetainedAbort receives, in marker order, each aborted transaction that still had
-   *     batches
+   * @param onRetainedAbort receives each aborted transaction whose data batches were still in the
+   *     log, in the order of the abort markers
    */
   CleanedTransactionMetadata(Consumer<AbortedTxn> onRetainedAbort) {
     this.onRetainedAbort = onRetainedAbort;
   }
 
-  /** Adds aborted transactions before the scan reaches them. Duplicates are harmless. */
+  /**
+   * Registers aborted transactions before compaction reads their batches. Adding a transaction
+   * twice is harmless.
+   */
   void addAbortedTransactions(List<AbortedTxn> aborted) {
     upcomingAborted.addAll(aborted);
   }

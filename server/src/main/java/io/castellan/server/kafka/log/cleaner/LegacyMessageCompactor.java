@@ -30,7 +30,8 @@ final class LegacyMessageCompactor {
   }
 
   /**
-   * Writes the retained messages of an entry, if any.
+   * Writes the messages that survive compaction from one legacy log entry, which is a single
+   * message or a compressed wrapper message.
    *
    * @throws InvalidRecordException if the entry is corrupt, in which case it must not be dropped
    */

@@ -77,7 +77,7 @@ public final class LogCleanerThreadResources implements AutoCloseable {
     return buffer.readableBytes() >= limits.bufferBytes;
   }
 
-  /** Releases the memory used for the last log. */
+  /** Releases the offset map and I/O buffers after a log has been compacted. */
   void clear() {
     offsetMap.clear();
     scanner.close();

@@ -166,8 +166,8 @@ public final class LogCompaction implements CompactionPassResult, AutoCloseable 
     } finally {
       segment.release();
     }
-    // There are no records between this segment's last batch and the next segment, so the offset
-    // map covers that range too.
+    // The offsets between this segment's last batch and the next segment's base offset have no
+    // records, so mark them as covered by the offset map.
     map.advanceTo(nextBase - 1);
     return true;
   }
@@ -224,7 +224,8 @@ public final class LogCompaction implements CompactionPassResult, AutoCloseable 
       retainedAborted.forEach(cleaned.txnIndex()::append);
       cleaned.seal();
       cleaned.fsyncWithIndexes();
-      // Retention uses the modification time if the records have no timestamps.
+      // Keep the last source segment's modification time, because retention uses that time if the
+      // records have no timestamps.
       cleaned.setLastModifiedMs(sources.get(sources.size() - 1).lastModifiedMs());
       done = true;
       return new CompactedSegmentReplacement(cleaned, sources, truncationCount());

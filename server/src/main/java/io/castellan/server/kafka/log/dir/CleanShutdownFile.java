@@ -16,15 +16,16 @@ final class CleanShutdownFile {
   private static final String FILE = ".kafka_cleanshutdown";
 
   /**
-   * Apache Kafka 3.7 and later read a broker epoch here, which is -1 in ZooKeeper mode. Older
-   * releases only check that the file exists.
+   * The content of the clean shutdown file. Apache Kafka 3.7 and later read a broker epoch from it,
+   * which is -1 in ZooKeeper mode. Older releases only check that the file exists.
    */
   private static final String CONTENT = "{\"version\":0,\"brokerEpoch\":-1}";
 
   /**
-   * Appended to the clean shutdown file if records may have been lost and the controller has not
-   * been notified. With one file, the clean shutdown marker and this data loss flag are written
-   * atomically, and an Apache Kafka broker removes both together.
+   * The text appended to the clean shutdown file if records may have been lost and the controller
+   * has not been notified. Storing it in that file makes the clean shutdown marker and the data
+   * loss flag one atomic write. It also means that an Apache Kafka broker, which deletes the file
+   * at startup, removes both.
    */
   private static final String DATA_LOSS_SUFFIX = "\nrecords may be lacking\n";
 

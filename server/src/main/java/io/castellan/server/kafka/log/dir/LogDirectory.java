@@ -211,8 +211,8 @@ public final class LogDirectory implements AutoCloseable {
    */
   public void markInUse() {
     if (!possibleDataLoss) {
-      // Record the boot id first, so that a process crash right after this is not mistaken for a
-      // host crash.
+      // Record the host's boot id before deleting the clean shutdown file. Otherwise a process
+      // crash between the two steps would be mistaken for a host crash.
       HostCrashDetector.write(path, List.of());
     }
     CleanShutdownFile.delete(path);
@@ -339,8 +339,8 @@ public final class LogDirectory implements AutoCloseable {
     Path directory = directoryOf(topicPartition);
     if (!Files.isDirectory(directory)) {
       checkpoints.remove(topicPartition);
-      // The new directory is fsynced with its first records, so that creating a topic does not cost
-      // one fsync per partition.
+      // Defer the fsync of the new partition directory until its first records are flushed, so that
+      // creating a topic does not cost one fsync per partition.
       createDirectory(directory);
       return new PartitionLog(
           PartitionLogRecovery.ofNewDirectory(topicPartition, directory, nowMs),
@@ -349,8 +349,8 @@ public final class LogDirectory implements AutoCloseable {
           ownerCheck);
     }
     checkpoints.markUnopened(topicPartition);
-    // Also recover this log as after a host crash if an earlier broker process detected the crash
-    // but never opened the log.
+    // An earlier broker process may have detected a host crash but never opened this log. In that
+    // case the log still needs the recovery that follows a host crash.
     boolean logHostCrashed =
         hostCrashed || (!hadCleanShutdown && HostCrashDetector.hasRebootedSinceLastUse(directory));
     long cleanerOffset = checkpoints.cleanerOffset(topicPartition);
@@ -434,8 +434,8 @@ public final class LogDirectory implements AutoCloseable {
     DurableFileOps.rename(future.directory(), directoryOf(topicPartition));
     // Close the future log only after the rename, so that it stays usable if the disk is full.
     future.closeWithoutFlush();
-    // The old log's cleaner offset does not apply, because the future log may have been copied
-    // before that compaction. It is compacted from the start.
+    // Do not carry over the replaced log's cleaner offset, because the future log may have copied
+    // the records before they were compacted. The promoted log is compacted from its start.
     return new PartitionLog(
         PartitionLogRecovery.open(
             topicPartition,
@@ -530,15 +530,16 @@ public final class LogDirectory implements AutoCloseable {
   /**
    * Records a clean shutdown, after all logs are closed and all checkpoints written. The next
    * startup skips recovery unless a log was left unopened or {@link #markPossibleDataLoss} was
-   * called. A possible-data-loss flag that the controller has not seen is carried over.
+   * called. If possible data loss has not been reported to the controller yet, that fact is saved
+   * for the next startup.
    */
   public void markCleanShutdown() {
     if (needsFullRecovery) {
       return;
     }
     if (!possibleDataLoss) {
-      // All data is fsynced, so a reboot can no longer lose records. The boot id is also removed
-      // because the next process may be Apache Kafka, which would leave it stale.
+      // Delete the boot id file: all data is fsynced, so a reboot can no longer lose records. The
+      // file would also go stale if Apache Kafka, which ignores it, ran on this directory next.
       HostCrashDetector.delete(path);
     }
     if (checkpoints.unopenedLogs().isEmpty()) {

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record MetaProperties(
     int brokerId, @Nullable String clusterId, Map<String, String> otherProperties) {
-  /** The name of the file. */
   public static final String FILE = "meta.properties";
 
   private static final String VERSION = "version";
@@ -69,8 +68,8 @@ public record MetaProperties(
   }
 
   /**
-   * Returns the error for a corrupt file. The file is not rebuilt, because only it stops a broker
-   * from serving the logs of another broker or cluster.
+   * Returns the error for a corrupt {@code meta.properties}. The file is not rebuilt automatically,
+   * because it is the only safeguard against serving the logs of another broker or cluster.
    */
   private static StorageException corruptFileError(Path file, String problem) {
     return StorageException.corrupt(

@@ -112,7 +112,10 @@ public final class OffsetCheckpoints {
             name -> expectedCheckpoints.contains(name) && Files.notExists(path.resolve(name)));
   }
 
-  /** Returns the state from which to recover a log. */
+  /**
+   * Returns a partition's checkpointed offsets and how the broker last stopped, as input for log
+   * recovery.
+   */
   PartitionLogRecovery.CheckpointState stateOf(TopicPartition topicPartition, boolean hostCrashed) {
     return new PartitionLogRecovery.CheckpointState(
         hadCleanShutdown,
@@ -142,12 +145,18 @@ public final class OffsetCheckpoints {
         || cleanerOffsets.containsKey(topicPartition);
   }
 
-  /** Marks a log as not opened, so that its checkpoint entries are preserved. */
+  /**
+   * Records that a partition's log has not been opened, so that its existing entries are kept when
+   * the checkpoint files are rewritten.
+   */
   public void markUnopened(TopicPartition topicPartition) {
     unopened.add(topicPartition);
   }
 
-  /** Marks a log as opened, so that its entries come from the log itself from now on. */
+  /**
+   * Records that a partition's log has been opened, so that future checkpoints take its offsets
+   * from the log instead of from the old checkpoint files.
+   */
   void markOpened(TopicPartition topicPartition) {
     unopened.remove(topicPartition);
   }
@@ -284,8 +293,8 @@ public final class OffsetCheckpoints {
     if (checkpoint.equals(HIGH_WATERMARK_CHECKPOINT) && present.size() < all.size()) {
       findMissingLogs(all, names);
     }
-    // A new directory gets a recovery point checkpoint at once, so that a missing file later means
-    // it was lost.
+    // Write a recovery point checkpoint in a new log directory right away. If a later startup finds
+    // no such file, it then knows that the file was lost.
     boolean initialized =
         !checkpoint.equals(RECOVERY_POINT_CHECKPOINT) || names.contains(checkpoint);
     if (present.size() < all.size() || (!initialized && !hasLogs)) {
@@ -293,8 +302,8 @@ public final class OffsetCheckpoints {
         file.write(present);
       } catch (StorageException e) {
         if (e.isFull()) {
-          // The disk is full, so the entries of deleted logs stay in the file. Keep them in memory
-          // too, so that hasEntry() reports them.
+          // The checkpoint file cannot be rewritten on a full disk, so it still lists deleted logs.
+          // Keep those entries in memory too, so that hasEntry() agrees with the file.
           return all;
         }
         throw e;

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * (KIP-516).
  */
 public final class PartitionMetadataFile {
-  /** The name of the file. */
   public static final String FILE = "partition.metadata";
 
   private static final String VERSION_LINE = "version: 0";

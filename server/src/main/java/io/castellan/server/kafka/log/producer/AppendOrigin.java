@@ -2,14 +2,24 @@ package io.castellan.server.kafka.log.producer;
 
 /** The source of an append, which determines what is validated and whether offsets are assigned. */
 public enum AppendOrigin {
-  /** A producer. The batch is fully validated and gets offsets, a leader epoch and timestamps. */
+  /**
+   * The append comes from a producer. The batch is fully validated and gets offsets, a leader epoch
+   * and timestamps.
+   */
   CLIENT,
   /**
-   * A coordinator, which is trusted with control batches and producer state. Offsets are assigned.
+   * The append comes from a coordinator, which is trusted with control batches and producer state.
+   * The batch gets offsets.
    */
   COORDINATOR,
-  /** A transaction coordinator that bumps the producer epoch with every marker (KIP-890). */
+  /**
+   * The append comes from a transaction coordinator that bumps the producer epoch with every marker
+   * (KIP-890).
+   */
   EPOCH_BUMPING_COORDINATOR,
-  /** The partition's leader. Offsets and leader epochs are already assigned and are kept. */
+  /**
+   * The append was fetched from the partition's leader. Offsets and leader epochs are already
+   * assigned and are kept.
+   */
   REPLICATION
 }

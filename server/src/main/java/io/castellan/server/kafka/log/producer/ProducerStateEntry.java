@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * transaction (KIP-98). Owned by the partition's lane.
  */
 public final class ProducerStateEntry {
-  /** Equals the maximum number of in-flight requests of an idempotent producer. */
+  /**
+   * The number of batches kept per producer to detect duplicates. It equals the maximum number of
+   * in-flight requests of an idempotent producer.
+   */
   static final int NUM_BATCHES_TO_RETAIN = 5;
 
   static final long NO_OFFSET = -1;
@@ -66,7 +69,10 @@ public final class ProducerStateEntry {
         producerId, epoch, lastSequence(), lastTimestamp, coordinatorEpoch, txnFirstOffset);
   }
 
-  /** Returns the last record, which compaction must preserve. */
+  /**
+   * Returns the producer's last offset and epoch, which identify the batch that compaction must
+   * preserve.
+   */
   ProducerLastRecord lastRecord() {
     BatchMetadata last = lastBatch();
     return new ProducerLastRecord(last == null ? NO_OFFSET : last.lastOffset, epoch);

@@ -177,8 +177,8 @@ public final class ProducerStateSnapshotFile {
   }
 
   /**
-   * Deletes the snapshots above the log end offset, and those from earlier shutdowns that neither
-   * match a segment's base offset nor are the newest.
+   * Deletes the producer snapshots above the log end offset. Of the rest, keeps only the newest and
+   * those at a segment's base offset, which drops the snapshots written at earlier shutdowns.
    */
   public static void deleteStray(Path directory, List<LogSegment> segments, long endOffset) {
     NavigableMap<Long, Path> all = list(directory);

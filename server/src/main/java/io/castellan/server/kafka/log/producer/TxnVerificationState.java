@@ -90,12 +90,14 @@ public final class TxnVerificationState {
   }
 
   /**
-   * Sends an out-of-order batch through verification if earlier batches of its producer are still
-   * being verified, so that all are retried in order. A producer has up to five batches in flight.
+   * Sends an out-of-order batch through transaction verification if earlier batches of its producer
+   * are still being verified, so that the broker appends them all in sequence order. A producer has
+   * up to five batches in flight.
    *
-   * <p>Without this, the following could happen: batches 0 and 1 await verification; 0 is retried
-   * and starts the transaction; 2 arrives and is rejected; 1 is retried and accepted. The producer
-   * then sees 0 and 1 succeed and 2 fail with OUT_OF_ORDER_SEQUENCE_NUMBER, which is fatal.
+   * <p>Without this, the following could happen. Batches 0 and 1 await verification. Batch 0 is
+   * verified and starts the transaction. Batch 2 arrives, needs no verification, and is rejected
+   * because batch 1 is missing. Batch 1 is then verified and appended. The producer sees batches 0
+   * and 1 succeed and batch 2 fail with OUT_OF_ORDER_SEQUENCE_NUMBER, which is fatal.
    */
   public ProducerStateManager.Rejection deferIfOutOfOrder(
       RecordBatch batch,
@@ -131,9 +133,9 @@ public final class TxnVerificationState {
    * Cancels the producer's pending verifications when a marker ends its transaction on this
    * partition.
    *
-   * <p>The producer learns that a transaction has ended before the partitions do, so its next
-   * transaction may already be awaiting verification. If markers bump the epoch, that next
-   * transaction has the marker's epoch, and its verifications are kept.
+   * <p>The producer gets its EndTxn response before the markers are written, so a batch of its next
+   * transaction may already be awaiting verification. If the marker bumps the producer epoch, such
+   * a batch is recognized by having the new epoch, and its verification is kept.
    */
   public void onMarker(RecordBatch marker, AppendOrigin origin) {
     PendingVerification entry = pending.get(marker.producerId());

@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * them.
  */
 public final class LogSegment {
-  /** An empty offset index is valid for a segment up to this size. */
+  /** The segment size up to which an empty offset index is not treated as corrupt. */
   private static final int MIN_INDEXED_BYTES = 8 << 10;
 
   /**
-   * A segment above this size cannot result from a single append, so its offset index must have
-   * entries.
+   * The largest segment whose offset index may be empty. A larger segment took more than one
+   * append, and so must have index entries.
    */
   private static final int MAX_UNINDEXED_BYTES = 64 << 20;
 
@@ -58,7 +58,7 @@ public final class LogSegment {
   /** True until the first append creates the files of a new log's first segment. */
   private volatile boolean filesNotCreated;
 
-  /** The pending CRC check of the batches that recovery skipped, or null. */
+  /** The pending CRC check of the batches that crash recovery did not scan, or null. */
   private volatile @Nullable PostRecoverySegmentCrcCheck verification;
 
   private boolean sealed;
@@ -154,8 +154,8 @@ public final class LogSegment {
   }
 
   /**
-   * Returns true if the time index is empty or zeroed although the records have timestamps.
-   * Retention would date a zeroed index to 1970 and delete the records.
+   * Returns true if the time index is empty or zeroed although the records have timestamps. With a
+   * zeroed index, retention would treat the records as written in 1970 and delete them.
    */
   public boolean lacksTimestamps() {
     long indexedMax = maxTimestamp().timestamp();
@@ -236,7 +236,7 @@ public final class LogSegment {
     return pending == null || pending.isDone() ? null : pending;
   }
 
-  /** Schedules a CRC check of the batches between two offsets, which recovery skipped. */
+  /** Schedules a CRC check of the batches in an offset range that crash recovery did not scan. */
   public void scheduleVerification(long fromOffset, long endOffset, int endPosition) {
     verification =
         new PostRecoverySegmentCrcCheck(
@@ -361,8 +361,8 @@ public final class LogSegment {
       return false;
     }
     if ((open != null && !open.isIdle()) || !refCount.tryLockExclusive()) {
-      // The files cannot be closed here. Report them as closed only if every reference to the
-      // segment was released, because the last release closes them.
+      // The files are in use or the segment was already released, so do not close them here. Return
+      // true only in the second case, where releasing the last reference has closed them.
       return refCount.isReleased();
     }
     try {
@@ -523,7 +523,7 @@ public final class LogSegment {
     size = position + bytes;
   }
 
-  /** Updates the indexes for a run of appended batches. */
+  /** Updates the indexes for one or more consecutive batches that were appended together. */
   public void updateIndexes(
       int position, int bytes, long lastOffset, TimestampOffset largest, int indexIntervalBytes) {
     indexes.onAppend(position, bytes, lastOffset, largest, indexIntervalBytes);
@@ -606,8 +606,8 @@ public final class LogSegment {
   }
 
   /**
-   * Returns an exclusive upper bound on the offsets stored before a position, or -1 if the index
-   * has none.
+   * Returns an offset that is higher than every offset stored before the given file position, or -1
+   * if the offset index has no such entry.
    */
   public long upperBoundOffset(int position) {
     return indexes.offsets().upperBoundOffset(position);
@@ -644,8 +644,9 @@ public final class LogSegment {
   }
 
   /**
-   * Finds a batch like {@link #find}, scanning from the position of a batch at or before it. If a
-   * corrupt index gave a wrong position, the scan restarts from the beginning of the segment.
+   * Finds the batch for an offset like {@link #find}, but starts the scan at the given file
+   * position, which should be that of this batch or an earlier one. If a corrupt index gave a wrong
+   * position, the scan restarts from the beginning of the segment.
    */
   public @Nullable SegmentBatchHeaderCursor findFrom(int from, long offset, int endPosition) {
     if (from >= endPosition) {

@@ -27,7 +27,8 @@ public final class OffsetIndex extends SparseIndex {
       lastOffset = -1;
       return true;
     }
-    // A preallocated tail of zeros, left by an unclean shutdown, shows up in the last entry.
+    // Checking the last entry also detects a preallocated index file that still ends in zeros after
+    // an unclean shutdown.
     ByteBuffer last = entry(count - 1);
     int relative = last.getInt(0);
     int position = last.getInt(4);
@@ -66,8 +67,8 @@ public final class OffsetIndex extends SparseIndex {
   }
 
   /**
-   * Returns an exclusive upper bound on the offsets stored before a position, or -1 if the index
-   * has none.
+   * Returns an offset that is higher than every offset stored before the given file position, or -1
+   * if the index has no such entry.
    */
   long upperBoundOffset(int position) {
     int index = floor(entry -> entry.getInt(4) < position) + 1;

@@ -24,7 +24,10 @@ import java.util.function.Consumer;
  * is in progress.
  */
 public final class OpenSegmentCache {
-  /** The log file, the offset index and the time index. */
+  /**
+   * Each open segment uses three file descriptors: the log file, the offset index and the time
+   * index.
+   */
   private static final int FILES_PER_SEGMENT = 3;
 
   /** A cache that never closes files. */
@@ -47,7 +50,8 @@ public final class OpenSegmentCache {
   private final Set<Path> pendingRepairs = ConcurrentHashMap.newKeySet();
 
   /**
-   * Creates a cache that ignores repair requests.
+   * Creates a cache of open segment files that does nothing when a segment reports a missing or
+   * corrupt file.
    *
    * @param maxOpenSegments the limit on segments with open files, which may be exceeded briefly
    * @param lane the lane that owns the logs
@@ -130,8 +134,8 @@ public final class OpenSegmentCache {
 
   private void evict() {
     evictionScheduled.set(false);
-    // Visit each open segment up to twice. The first pass spares recently used segments, and the
-    // second closes them too.
+    // Make up to two passes over the open segments until few enough are open. The first pass closes
+    // only segments that were not used recently, and the second also closes recently used ones.
     int maxVisits = 2 * count.get();
     for (int i = 0; i < maxVisits && isOverLimit(); i++) {
       LogSegment segment = opened.poll();

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 public final class PageCacheEstimator {
   /** Loads a byte range of the file into the page cache. */
   interface Probe {
-    /** Loads the range and returns true if it seems to have been cached already. */
+    /**
+     * Loads the byte range into the page cache, and returns true if it appears to have been there
+     * already.
+     */
     boolean wasCached(long position, int size) throws IOException;
   }
 
@@ -43,8 +46,9 @@ public final class PageCacheEstimator {
   private record AppendPosition(int position, long offset) {}
 
   /**
-   * The recently appended data, which is assumed to be in the page cache. It is tracked in two
-   * consecutive time windows, so that it never all expires at once.
+   * The start of the recently appended data, which is assumed to be in the page cache. Appends are
+   * grouped into time windows. The last two windows are kept, so that starting a new one does not
+   * forget the latest appends.
    *
    * @param older the first append of the previous window, if it is still recent
    * @param newer the first append of the current window
@@ -55,10 +59,13 @@ public final class PageCacheEstimator {
   /** Denotes an unknown position. */
   public static final int UNKNOWN = -1;
 
-  /** How long an estimate stays valid. */
+  /** How long a byte range is assumed to stay in the page cache after it was read or written. */
   static final long ESTIMATE_TTL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** How far beyond a cached range the file is probed and then assumed to be cached. */
+  /**
+   * The number of bytes to look ahead after a read that hit the page cache. If a test read at that
+   * distance also hits, the bytes in between are assumed to be cached.
+   */
   private static final int LOOKAHEAD_BYTES = 4 << 20;
 
   /** How many of the most recently written bytes are assumed to be cached. */
@@ -70,7 +77,10 @@ public final class PageCacheEstimator {
    */
   private static final long CACHED_NANOS_PER_MIB = TimeUnit.MICROSECONDS.toNanos(200);
 
-  /** The allowance for system call overhead, which is less than one page read from disk. */
+  /**
+   * The time allowed for system call overhead when a read is timed to detect a page cache hit. It
+   * is shorter than reading one page from disk.
+   */
   private static final long CACHED_BASE_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
 
   /**
@@ -86,14 +96,17 @@ public final class PageCacheEstimator {
   private final LongSupplier nanoTime;
 
   /**
-   * The cached ranges, newest first. The array is copy-on-write; a lost update only costs another
-   * probe.
+   * The byte ranges known to be in the page cache, newest first. The array is copy-on-write. If a
+   * race loses an update, that range is just tested again.
    */
   private volatile CachedRange[] cachedRanges = NO_RANGES;
 
   private volatile @Nullable RecentAppends recentAppends;
 
-  /** The file position at which a test read ahead of a consumer last missed the page cache. */
+  /**
+   * The file position of the last lookahead read that missed the page cache. Such reads test
+   * whether the data ahead of a consumer is cached.
+   */
   private volatile long lastMissPosition = -1;
 
   PageCacheEstimator(LongSupplier nanoTime) {
@@ -104,8 +117,8 @@ public final class PageCacheEstimator {
     try {
       return FileChannel.open(Path.of("/dev/null"), StandardOpenOption.WRITE);
     } catch (IOException e) {
-      // Without /dev/null the page cache cannot be tested with timed transfers, so reads may block
-      // on disk.
+      // Page cache hits are detected by timing a transfer to /dev/null. Without that device all
+      // data is assumed to be cached, so reads may block on disk.
       return null;
     }
   }
@@ -117,8 +130,8 @@ public final class PageCacheEstimator {
     if (last == null
         || position < last.newer.position
         || now - last.atNanos >= ESTIMATE_TTL_NANOS) {
-      // Restart the tracking of recently written data at the first append, and at the first one
-      // after a truncation or a long pause.
+      // Start a new range of recently written data if this is the segment's first append, or the
+      // first after a truncation or a long pause.
       AppendPosition first = new AppendPosition(position, offset);
       recentAppends = new RecentAppends(first, first, now);
     } else if (now - last.atNanos >= ESTIMATE_TTL_NANOS / 2) {
@@ -127,8 +140,9 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Returns the start position of the recent appends if they contain the offset, otherwise {@link
-   * #UNKNOWN}.
+   * Returns the file position at which the segment's recently appended data starts, which is
+   * assumed to be in the page cache. Returns {@link #UNKNOWN} if the offset is older than that
+   * data, or if nothing was appended recently.
    */
   public int recentAppendPosition(long offset) {
     RecentAppends last = recentAppends;
@@ -174,7 +188,8 @@ public final class PageCacheEstimator {
   /**
    * Loads a byte range into the page cache. May block on disk.
    *
-   * @return true if the reader is reading cached data, false if it is reading from disk
+   * @return true if the range appears to have been cached already, false if it had to be read from
+   *     disk
    */
   public boolean load(Path path, FileChannel file, int position, int size, int fileBytes) {
     FileChannel devNull = DEV_NULL;
@@ -190,7 +205,7 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Prefetches a byte range into the page cache without updating the estimate. May block on disk.
+   * Prefetches a byte range into the page cache, without recording it as cached. May block on disk.
    */
   public static void readAhead(FileChannel file, int position, int size) throws IOException {
     FileChannel devNull = DEV_NULL;
@@ -212,9 +227,9 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Returns true if a byte a few MiB ahead of the reader is in the page cache. Kernel readahead
-   * makes the next range always look cached to a sequential reader, so only a distant byte is
-   * informative. A miss costs a disk seek and is therefore remembered.
+   * Returns true if a byte a few MiB ahead of the reader is in the page cache. Nearer bytes prove
+   * nothing, because kernel readahead always caches them for a sequential reader. Testing an
+   * uncached byte costs a disk seek, so its position is remembered to avoid repeating the test.
    */
   private boolean isLookaheadCached(long end, long lookaheadPosition, Probe probe)
       throws IOException {
@@ -230,8 +245,8 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Remembers a byte range as being in the page cache. It replaces the range that it continues, or
-   * the oldest range if the list is full.
+   * Remembers that a byte range is in the page cache. If it starts within a range that is already
+   * remembered, it replaces that range. Otherwise the oldest range is dropped if the list is full.
    */
   private void addCachedRange(CachedRange newest) {
     List<CachedRange> kept = new ArrayList<>(List.of(newest));
@@ -252,7 +267,9 @@ public final class PageCacheEstimator {
     for (long done = 0; done < size; ) {
       long transferred = file.transferTo(position + done, size - done, devNull);
       if (transferred <= 0) {
-        break; // The file was truncated. The code that sends the response will detect that.
+        // The file was truncated concurrently. Just stop here, because sending the Fetch response
+        // detects the truncation.
+        break;
       }
       done += transferred;
     }

@@ -3,13 +3,13 @@ package io.castellan.server.kafka.log.segment;
 import io.castellan.server.storage.StorageException;
 
 /**
- * The CRC check of the batches between the recovery point and the recovery mark ({@code
- * MidSegmentRecoveryPointFile}), which recovery skipped. They were never fsynced, so a volume that
- * was detached or restored from a snapshot may have lost them without a reboot.
+ * A background CRC check of the batches that crash recovery skipped: those between the recovery
+ * point and the offset saved in {@code MidSegmentRecoveryPointFile}. They were never fsynced, so a
+ * volume that was detached or restored from a snapshot may have lost them without a reboot.
  *
- * <p>One background thread calls {@link #verifyNextChunk} until all are verified. A reader on any
- * thread that reaches a batch before that thread verifies the batches that it is about to return. A
- * corrupt batch is therefore never served, and startup does not wait for the check.
+ * <p>One background thread calls {@link #verifyNextChunk} until all are verified. If a reader on
+ * any thread reaches an unchecked batch first, the reader verifies the batches that it is about to
+ * return. A corrupt batch is therefore never served, and startup does not wait for the check.
  */
 public final class PostRecoverySegmentCrcCheck {
   private static final int CHUNK_BYTES = 16 << 20;
@@ -38,7 +38,10 @@ public final class PostRecoverySegmentCrcCheck {
     this.endPosition = endPosition;
   }
 
-  /** Returns the offset that the recovery point must not pass until the check is done. */
+  /**
+   * Returns the offset at which this CRC check starts. The recovery point must not advance past it
+   * until the check is done.
+   */
   public long fromOffset() {
     return fromOffset;
   }
@@ -53,7 +56,10 @@ public final class PostRecoverySegmentCrcCheck {
     return damaged;
   }
 
-  /** Returns whether a read from this position may meet unchecked batches. */
+  /**
+   * Returns whether a read from this file position may reach batches whose CRC has not been
+   * verified yet.
+   */
   public boolean isPendingAt(int position) {
     return position < endPosition && !isDone();
   }
@@ -81,8 +87,8 @@ public final class PostRecoverySegmentCrcCheck {
               SegmentBatchHeaderCursor.threadLocalForRecovery(), start, targetPosition);
     } catch (StorageException e) {
       if (endPosition == end) {
-        // The segment was not truncated during the read, so the failure is real. A failure caused
-        // by a truncation is ignored, and the next call retries.
+        // Rethrow only if the segment was not truncated during the read. A concurrent truncation
+        // can make the read fail harmlessly, and the next call retries it.
         throw e;
       }
     } finally {

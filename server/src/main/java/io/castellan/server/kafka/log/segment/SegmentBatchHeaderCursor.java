@@ -32,7 +32,9 @@ public final class SegmentBatchHeaderCursor {
    */
   private static final int RECOVERY_WINDOW_BYTES = 256 * 1024;
 
-  /** The read size for computing the CRC of a batch that does not fit in the window. */
+  /**
+   * The read size for computing the CRC of a batch that does not fit in the cursor's read buffer.
+   */
   private static final int CRC_BUFFER_BYTES = 64 * 1024;
 
   private static final ThreadLocal<SegmentBatchHeaderCursor> THREAD_CURSOR =
@@ -55,13 +57,14 @@ public final class SegmentBatchHeaderCursor {
   private int size;
   private int headerIndex;
 
-  @SuppressWarnings("NullAway.Init") // reset() sets the channel before any use.
+  // The null-check warning is suppressed because reset() sets the channel field before it is used.
+  @SuppressWarnings("NullAway.Init")
   private SegmentBatchHeaderCursor(int windowBytes) {
     window = ByteBuffer.allocateDirect(windowBytes);
     view = Unpooled.wrappedBuffer(window);
   }
 
-  /** Returns the calling thread's cursor for lookups. */
+  /** Returns the calling thread's reusable batch header cursor for offset and timestamp lookups. */
   public static SegmentBatchHeaderCursor threadLocal() {
     return THREAD_CURSOR.get();
   }
@@ -211,8 +214,8 @@ public final class SegmentBatchHeaderCursor {
   }
 
   /**
-   * Loads {@code count} bytes at a file position into the window if necessary, and returns their
-   * index in the window.
+   * Makes sure that the read buffer holds {@code count} bytes from the given file position, reading
+   * them if necessary. Returns their index in the buffer.
    */
   private int ensureInWindow(int from, int count) {
     if (from < windowStart || from + count > windowStart + windowBytes) {

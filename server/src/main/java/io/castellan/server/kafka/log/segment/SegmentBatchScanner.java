@@ -29,8 +29,8 @@ public final class SegmentBatchScanner implements AutoCloseable {
    * @param onRead receives the number of bytes after each read
    */
   @SuppressWarnings("NullAway.Init")
-  public // reset() sets the segment before any use.
-  SegmentBatchScanner(int bufferBytes, IntConsumer onRead) {
+  // The null-check warning is suppressed because reset() sets the segment field before it is used.
+  public SegmentBatchScanner(int bufferBytes, IntConsumer onRead) {
     this.bufferBytes = Math.max(bufferBytes, RecordBatch.HEADER_SIZE);
     this.onRead = onRead;
   }

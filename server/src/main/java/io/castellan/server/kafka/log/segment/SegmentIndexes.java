@@ -69,9 +69,9 @@ public final class SegmentIndexes {
   }
 
   /**
-   * Clears the indexes for a rebuild, which ends with {@link #finishRebuild}. Meanwhile the offset
-   * index has a temporary name that startup deletes, so that a crash cannot leave indexes that look
-   * complete but lack aborted transactions.
+   * Clears the indexes for a rebuild, which ends with {@link #finishRebuild}. Until then the offset
+   * index has a temporary file name. If the broker crashes during the rebuild, the next startup
+   * deletes that file and rebuilds again, instead of trusting an incomplete transaction index.
    */
   SegmentIndexes clear() {
     offsets.delete();
@@ -84,8 +84,8 @@ public final class SegmentIndexes {
   }
 
   /**
-   * Completes the rebuild started by {@link #clear}: fsyncs the transaction index, then restores
-   * the offset index's name.
+   * Completes the index rebuild started by {@link #clear}: fsyncs the transaction index, then
+   * renames the offset index from its temporary name to its regular one.
    */
   public void finishRebuild() {
     txns.fsync();
@@ -115,7 +115,7 @@ public final class SegmentIndexes {
     return maxTimestamp;
   }
 
-  /** Updates the indexes for a run of appended batches. */
+  /** Updates the indexes for one or more consecutive batches that were appended together. */
   void onAppend(
       int position, int bytes, long lastOffset, TimestampOffset largest, int intervalBytes) {
     if (largest.timestamp() > maxTimestamp.timestamp()) {

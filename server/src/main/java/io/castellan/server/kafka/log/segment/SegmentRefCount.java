@@ -3,11 +3,11 @@ package io.castellan.server.kafka.log.segment;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The reference count of a {@link LogSegment}, initially 1 for the owning log. Thread-safe.
+ * The reference count of a {@link LogSegment}, initially 1 for the log that owns it. Thread-safe.
  *
- * <p>A count of 1 does not imply that the owner holds the reference, because a reader can outlive
- * it. The same atomic word therefore has an owner-released bit, so that {@link #tryLockExclusive}
- * checks both at once.
+ * <p>A count of 1 does not imply that the log holds that reference, because a reader can keep the
+ * segment after the log has released it. One bit of the same atomic integer therefore records the
+ * log's release, so that {@link #tryLockExclusive} checks the count and the bit at once.
  */
 final class SegmentRefCount {
   private static final int EXCLUSIVE = Integer.MIN_VALUE;
@@ -39,8 +39,8 @@ final class SegmentRefCount {
   }
 
   /**
-   * Records that the owner is about to release its reference. {@link #tryLockExclusive} fails from
-   * now on.
+   * Records that the log, which owns the segment, is about to release its reference. {@link
+   * #tryLockExclusive} fails from now on.
    */
   void markOwnerReleased() {
     int current;
@@ -56,8 +56,8 @@ final class SegmentRefCount {
   }
 
   /**
-   * Takes exclusive access if the owner holds the only reference. Other threads spin until {@link
-   * #unlockExclusive}, so it must be held only for microseconds.
+   * Locks the segment exclusively if its log holds the only reference. Other threads spin until
+   * {@link #unlockExclusive}, so the lock must be held only for microseconds.
    */
   boolean tryLockExclusive() {
     return state.compareAndSet(1, EXCLUSIVE);

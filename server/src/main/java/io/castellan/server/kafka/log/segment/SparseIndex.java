@@ -147,18 +147,22 @@ public abstract class SparseIndex {
     boolean isAtOrBefore(ByteBuffer entry);
   }
 
-  /** Returns the index of the last entry at or before the target, or -1 if there is none. */
+  /**
+   * Returns the number of the last index entry whose key is at or below the search key, or -1 if
+   * there is none.
+   */
   final int floor(SearchKey target) {
     Entries snapshot = entries;
-    // Most readers follow the end of the log, so search the buffered entries first and read the
-    // file only if all are past the target.
+    // Most readers follow the end of the log, so search the index entries in memory first. Read the
+    // index file only if all of them are greater than the search key.
     int inTail = floor(ByteBuffer.wrap(snapshot.tail), snapshot.inTail, target);
     return inTail >= 0 ? snapshot.inFile + inTail : floorInFile(snapshot.inFile, target);
   }
 
   /**
-   * Binary-searches the file one block at a time, which costs no more than reading one entry.
-   * Starts where the last search ended, because readers move sequentially.
+   * Binary-searches the index file, reading a block of entries per step because that costs no more
+   * than reading one entry. The search starts where the previous one ended, because readers move
+   * sequentially.
    */
   private int floorInFile(int count, SearchKey target) {
     int found = -1;
@@ -186,8 +190,8 @@ public abstract class SparseIndex {
   }
 
   /**
-   * Returns the index of the last entry at or before the target among the first {@code count}
-   * entries of a buffer.
+   * Searches the first {@code count} index entries in a buffer, and returns the number of the last
+   * entry whose key is at or below the search key.
    */
   private int floor(ByteBuffer block, int count, SearchKey target) {
     ByteBuffer scratch = SCRATCH.get().clear();
@@ -224,7 +228,10 @@ public abstract class SparseIndex {
     return ByteBuffer.wrap(snapshot.tail, snapshot.inTail * entryBytes, entryBytes);
   }
 
-  /** Makes the entry written to the buffer from {@link #reserve} visible to readers. */
+  /**
+   * Makes the new index entry visible to readers, after the caller has written it to the buffer
+   * returned by {@link #reserve}.
+   */
   final void publish() {
     Entries snapshot = entries;
     entries = new Entries(snapshot.inFile, snapshot.tail, snapshot.inTail + 1);
@@ -240,8 +247,8 @@ public abstract class SparseIndex {
       while (bytes.hasRemaining()) {
         position += file.write(bytes, position);
       }
-      // A file left by another process may be longer, because it was preallocated or its segment
-      // was truncated.
+      // Truncate the index file after its last entry. A previous broker process may have left it
+      // longer, by preallocating it or by truncating its segment.
       if (file.size() > position) {
         file.truncate(position);
       }
@@ -275,7 +282,7 @@ public abstract class SparseIndex {
     try {
       open(StandardOpenOption.READ).force(true);
     } catch (NoSuchFileException e) {
-      return; // the file has since been renamed for deletion and must not be recreated
+      return; // The file was renamed for deletion, so there is nothing to fsync.
     } catch (IOException e) {
       throw StorageException.unrecoverable("fsync", path, e);
     }

@@ -44,8 +44,8 @@ public final class TimeIndex extends SparseIndex {
   }
 
   /**
-   * Returns true if the only free slot is the one reserved for the entry added when the segment is
-   * sealed.
+   * Returns true if the time index is full, apart from one slot reserved for the final entry that
+   * is added when the segment is closed.
    */
   boolean isFull(int maxBytes) {
     return count() >= maxBytes / ENTRY_BYTES - 1;

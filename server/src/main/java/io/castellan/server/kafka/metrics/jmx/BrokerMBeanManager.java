@@ -16,8 +16,8 @@ import javax.management.ObjectName;
  */
 public final class BrokerMBeanManager implements AutoCloseable {
   /**
-   * How often to check for an MBean server. A JMX client that attaches takes longer than this to
-   * send its first query.
+   * How often to check whether an MBean server has been created. The interval is short enough that
+   * the MBeans are registered before a newly attached JMX client sends its first query.
    */
   private static final long SERVER_POLL_MS = 200;
 
@@ -33,7 +33,10 @@ public final class BrokerMBeanManager implements AutoCloseable {
    */
   private static final long UPDATE_DELAY_MS = 20;
 
-  /** Adds and removes MBeans to match the current state. */
+  /**
+   * A callback that registers and unregisters MBeans to match the broker's current partitions,
+   * groups and clients.
+   */
   interface Source {
     void update(BrokerMBeanManager beans);
   }

@@ -22,12 +22,14 @@ final class ConsumerGroupMBeans {
   private static final long REFRESH_MS = 5_000;
 
   /**
-   * The refresh interval is at least this multiple of the time it takes to collect a group
-   * snapshot, which limits the cost with many groups.
+   * The interval between refreshes of the group metrics is at least this many times as long as one
+   * refresh takes. This limits the cost on a broker with many groups.
    */
   private static final long REFRESH_BACKOFF_FACTOR = 50;
 
-  /** The latest group snapshot and the lags by MBean name. */
+  /**
+   * The latest metrics of the consumer groups, together with their lag values keyed by MBean name.
+   */
   private record Snapshot(GroupMetricsSnapshot groups, Map<String, Long> lags) {}
 
   private final GroupMetricsSnapshot.Source source;
@@ -43,7 +45,10 @@ final class ConsumerGroupMBeans {
     this.refreshAtMs = clock.monotonicMs();
   }
 
-  /** Collects a new group snapshot when one is due, and adds and removes the lag MBeans. */
+  /**
+   * Refreshes the consumer group metrics if a refresh is due, and registers or unregisters lag
+   * MBeans to match.
+   */
   void update(BrokerMBeanManager beans) {
     long nowMs = clock.monotonicMs();
     if (nowMs >= refreshAtMs) {

@@ -59,9 +59,9 @@ final class KafkaMetricMBean implements DynamicMBean {
   }
 
   /**
-   * Returns a meter whose rates are fractions of time between 0 and 1.
+   * Returns a meter MBean that reports the fraction of time spent in some state, between 0 and 1.
    *
-   * @param nanos meters the accumulated nanoseconds
+   * @param nanos a meter of the nanoseconds spent in that state
    */
   static KafkaMetricMBean timeFraction(EwmaMeter nanos) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
@@ -83,7 +83,7 @@ final class KafkaMetricMBean implements DynamicMBean {
     return new KafkaMetricMBean(values);
   }
 
-  /** Returns a histogram in milliseconds for a summary in microseconds. */
+  /** Returns a histogram MBean that reports the given microsecond statistics in milliseconds. */
   static KafkaMetricMBean histogramMs(Supplier<SummaryMetricSnapshot> micros) {
     Map<String, Supplier<Object>> values = new LinkedHashMap<>();
     values.put("Count", () -> micros.get().count());

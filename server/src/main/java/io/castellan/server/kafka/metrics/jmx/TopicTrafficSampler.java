@@ -21,7 +21,10 @@ final class TopicTrafficSampler {
   private final Map<String, Counts> topics = new HashMap<>();
   private Map<TopicPartition, LogPosition> lastPositions = new HashMap<>();
 
-  /** Samples the leader logs and adds their growth to the counts. */
+  /**
+   * Adds the growth of each leader replica's log since the last sample to its topic's message and
+   * byte counts.
+   */
   void sample(HostedPartitionRegistry partitions) {
     Map<TopicPartition, LogPosition> positions = new HashMap<>();
     partitions

@@ -54,7 +54,7 @@ class ColdFetchPayloadFactoryTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void sendsRecordsAtOnceAndReadsAheadWhenNoConsumerIsCaughtUp() throws Exception {
+  void sendsRecordsFromDiskUnthrottledAndPrefetchesIfNoConsumerReadsLogTail() throws Exception {
     int third = stored.length / 3;
     file.force(false);
     Process evict =
@@ -70,7 +70,7 @@ class ColdFetchPayloadFactoryTest {
   }
 
   @Test
-  void sendsRecordsToFollowerUnthrottledEvenWhenConsumersAreCaughtUp() throws IOException {
+  void followerFetchFromDiskIsNeverThrottled() throws IOException {
     scheduler.onTailRead();
     try (ColdFetchPayloadFactory backfill = ColdFetchPayloadFactory.create(scheduler, true)) {
       parts.add(
@@ -80,7 +80,7 @@ class ColdFetchPayloadFactoryTest {
   }
 
   @Test
-  void sendsRecordsInThrottledChunksWhileOtherConsumersAreCaughtUp() throws IOException {
+  void throttlesFetchFromDiskToProtectConsumersReadingLogTail() throws IOException {
     takeAll((RecordsStream) pacedPayload());
     assertTrue(parts.stream().allMatch(FileRegion.class::isInstance));
     assertArrayEquals(stored, sent(), "the chunks keep the file open after the stream is released");

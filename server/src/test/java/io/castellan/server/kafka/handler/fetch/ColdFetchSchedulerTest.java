@@ -63,7 +63,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void neverThrottlesWhenColdFetchesMayUseAllEventLoopTime() {
+  void neverThrottlesFetchesFromDiskWhenTheirTimeLimitIs100Percent() {
     ColdFetchScheduler unlimited = new ColdFetchScheduler(this::schedule, clock, 100);
     unlimited.onTailRead();
     assertFalse(unlimited.isThrottling());
@@ -82,7 +82,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void unusedSendingTimeDoesNotAccumulateWhileIdle() {
+  void idleTimeDoesNotLetThrottledFetchSendBurstOfChunks() {
     clock.advanceNanos(SECOND_NANOS);
     backfill("a");
     runScheduledTask(0);

@@ -178,7 +178,7 @@ class FetchSessionCacheTest {
    * fetching it would still count as caught up.
    */
   @Test
-  void forgottenPartitionStopsUpdatingLastFetchTime() {
+  void lastFetchTimeStopsAdvancingForPartitionRemovedFromSession() {
     int id = fullFetch(2).sessionId();
     List<FetchRequestPartition> all = open(id, 1, List.of()).partitions();
     nowMs += 10;

@@ -67,7 +67,8 @@ final class EncodedTopicMetadataCacheTest {
         TopicMetadataBuilder builder = new TopicMetadataBuilder(image, listener, version);
         List<Record> selected = new ArrayList<>(image.topics().values());
         selected.add(selected.size() / 2, unknown());
-        // The first call encodes the changes, and the second reads them from the cache.
+        // Compare twice: the first call encodes the changed topics, and the second call gets their
+        // bytes from the cache.
         assertArrayEquals(
             uncachedBytes(version, cache.all(builder)), bytes(version, cache.all(builder)));
         assertArrayEquals(
@@ -97,7 +98,10 @@ final class EncodedTopicMetadataCacheTest {
     third.release();
   }
 
-  /** Returns the shared buffer of a Metadata response in the latest version. */
+  /**
+   * Encodes a Metadata response in the latest version, and returns the cached buffer of topics that
+   * it shares with other responses.
+   */
   private ByteBuf shared() {
     List<Object> parts = parts(13, cache.all(new TopicMetadataBuilder(image, "INSIDE", 13)));
     assertEquals(3, parts.size());

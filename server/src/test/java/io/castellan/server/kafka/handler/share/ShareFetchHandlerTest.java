@@ -81,7 +81,7 @@ class ShareFetchHandlerTest {
     }
   }
 
-  /** A cluster without other partitions. */
+  /** A stub for cluster metadata in which no topic, partition or leader is found. */
   private static final class EmptyClusterLookup implements ClusterMetadataLookup {
     @Override
     public @Nullable String topicName(Uuid topicId) {
@@ -254,7 +254,7 @@ class ShareFetchHandlerTest {
     "0, 0, 1000, 0",
     "0, -1, 1000, 0"
   })
-  void handlesExtremeByteLimitsLikeApacheKafka(
+  void acquiresSameRecordsAsApacheKafkaForExtremeMinAndMaxBytes(
       int records, int minBytes, int maxBytes, int acquired) throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < records; i++) {
@@ -278,7 +278,7 @@ class ShareFetchHandlerTest {
   }
 
   @Test
-  void recordReleasedWhileFetchReadsOtherPartitionIsNotAcquiredWithoutBeingSent() throws Exception {
+  void shareFetchDoesNotAcquireConcurrentlyReleasedRecordThatItsResponseOmits() throws Exception {
     HostedPartitionHandle first = broker.lead(0, 1);
     HostedPartitionHandle second = broker.lead(1, 1);
     LeaderPartitionsFixture.append(first);

@@ -163,7 +163,7 @@ class LogCompactionTest {
   }
 
   @Test
-  void compactionHoldsSegmentsOnlyWhileReadingAndAbortsIfOneIsDeleted() throws Exception {
+  void compactionLimitsOpenFilesAndAbortsIfSourceSegmentIsDeleted() throws Exception {
     try (PartitionLogFixture test = create()) {
       for (int i = 0; i < 10; i++) {
         put(test, "k" + i, "x".repeat(600));
@@ -521,7 +521,7 @@ class LogCompactionTest {
   }
 
   @Test
-  void readerWithStaleViewReadsCompactedSegment() throws Exception {
+  void readStartedBeforeCompactionContinuesInCompactedSegment() throws Exception {
     try (PartitionLogFixture test = create("file.delete.delay.ms", "0")) {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);

@@ -177,7 +177,7 @@ class ProducerStateManagerTest {
    * has started its next transaction.
    */
   @Test
-  void lateMarkerDoesNotEndNextTransaction() throws Exception {
+  void delayedDuplicateCommitMarkerDoesNotEndProducersNextTransaction() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.producerBatch(1, 0, 0, true, "one"));
       assertEquals(ErrorCode.NONE, appendEpochBumpMarker(test));

@@ -68,7 +68,7 @@ class VerificationGuardTest {
   }
 
   @Test
-  void olderEpochBatchDoesNotReplacePendingVerification() throws Exception {
+  void batchWithOlderProducerEpochDoesNotCancelPendingTransactionVerification() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard next = new VerificationGuard();
       assertEquals(ErrorCode.INVALID_TXN_STATE, append(test, 1, 0, next));
@@ -78,7 +78,7 @@ class VerificationGuardTest {
   }
 
   @Test
-  void rejectsSecondBatchUntilFirstVerifiedBatchIsAppended() throws Exception {
+  void rejectsBatchThatFinishesVerificationBeforeProducersEarlierBatch() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       VerificationGuard second = new VerificationGuard();

@@ -48,7 +48,10 @@ class PartitionLogWriteBatchingTest {
     }
   }
 
-  /** The log is truncated into a closed segment while a flush task for that segment is pending. */
+  /**
+   * Truncation makes a closed segment active again while a background fsync of it is pending. That
+   * fsync must not write appends that are still queued.
+   */
   @Test
   void backgroundFsyncDoesNotWriteQueuedAppends() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
