@@ -26,7 +26,10 @@ final class CoordinatorCheckpoint {
   private final DiskBackedByteArrayMap headers;
   private final DiskBackedByteArrayMap blocks;
 
-  /** The header of a checkpoint that matches the log. */
+  /**
+   * A checkpoint's header: the fingerprint of the part of the log that it covers, and its number of
+   * blocks.
+   */
   private record Header(LogPrefixFingerprint prefix, int blockCount) {}
 
   CoordinatorCheckpoint(
@@ -68,8 +71,8 @@ final class CoordinatorCheckpoint {
   }
 
   /**
-   * Invalidates the checkpoint. Otherwise a checkpoint that does not match the log now could match
-   * by chance once the log has grown again.
+   * Invalidates a checkpoint that does not match the log. If it were kept, it could match by chance
+   * after the log has grown, and would then be wrongly used.
    */
   void invalidate() {
     if (exists()) {
@@ -79,8 +82,8 @@ final class CoordinatorCheckpoint {
   }
 
   /**
-   * Rewrites the checkpoint with the latest records up to an offset. Some later records may be
-   * included.
+   * Rewrites the checkpoint with the latest record of each key. The checkpoint covers the log up to
+   * {@code offset}, and may also contain some records beyond it.
    */
   void write(LatestRecordsByKey latest, long offset) {
     // Remove the header first, so that concurrent readers can tell that the checkpoint is being

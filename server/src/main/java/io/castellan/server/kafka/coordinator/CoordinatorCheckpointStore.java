@@ -25,27 +25,27 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CoordinatorCheckpointStore.class);
 
   /**
-   * The number of records appended to a partition after which a checkpoint update is considered.
-   * Each such interval is called a round.
+   * The coordinator checks whether to update a partition's checkpoint each time this many records
+   * have been appended. One such interval is called a round.
    */
   static final int RECORDS_PER_ROUND = 100_000;
 
   /**
-   * The minimum number of records that a checkpoint must save the coordinator from replaying.
-   * Opening the checkpoint file takes about as long as replaying this many, so a smaller saving
+   * A checkpoint is created only if it lets loading skip at least this many records. Opening the
+   * checkpoint file takes about as long as replaying this many, so a checkpoint that skips fewer
    * would slow startup.
    */
   private static final int MIN_RECORDS_SAVED = 500_000;
 
   /**
-   * The heap limit for building a checkpoint. A partition with more live data is loaded from its
-   * log, because the coordinator needs the memory.
+   * The maximum heap used to build a checkpoint, so that enough memory remains for the coordinator.
+   * A partition with more live data gets no new checkpoint and is loaded from its log.
    */
   private static final long MAX_BYTES =
       Math.min(64 * 1024 * 1024, Runtime.getRuntime().maxMemory() / 16);
 
   /**
-   * The number of checkpoint update opportunities that a partition skips after its checkpoint
+   * The number of periodic checkpoint updates to skip for a partition after building its checkpoint
    * exceeded the heap limit.
    */
   private static final int OVERSIZED_SKIP_ROUNDS = 100;
@@ -57,16 +57,19 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   private final long minRecordsSaved;
 
   /**
-   * Holds the open store, if any. A concurrent map, because several threads may open it at once.
+   * The key-value store of the checkpoint file, once it is open. The map has at most one entry, and
+   * is concurrent because several threads may try to open the file at once.
    */
   private final Map<Path, RebuildableKeyValueStore> openStore = new ConcurrentHashMap<>();
 
-  /** The partitions whose checkpoint does not match the log and is not yet invalidated. */
+  /**
+   * The partitions whose checkpoint was found not to match the log and must still be invalidated.
+   */
   private final Set<Integer> stalePartitions = ConcurrentHashMap.newKeySet();
 
   /**
-   * The number of upcoming checkpoint update opportunities that each partition skips. Owned by the
-   * writer thread.
+   * The number of upcoming periodic checkpoint updates to skip, by partition. Owned by the writer
+   * thread.
    */
   private final Map<Integer, Integer> roundsToSkip = new HashMap<>();
 
@@ -93,8 +96,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   }
 
   /**
-   * Returns a store that keeps no checkpoints. Used for a topic with delta records, where the
-   * latest value of each key is not enough to rebuild the state.
+   * Returns a store that keeps no checkpoints. Used for an internal topic whose records are
+   * incremental updates, so that the latest record of each key is not enough to rebuild the state.
    */
   public static CoordinatorCheckpointStore none(String topic, CoordinatorLog shardLog) {
     CoordinatorCheckpointStore none =
@@ -172,8 +175,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
       if (savingsShortfall <= 0 && progress.offset() > from) {
         checkpointFor(partition).write(latest, progress.offset());
       }
-      // A checkpoint update rewrites all keys, so delay the next one until enough records have been
-      // appended to make that cost small in comparison.
+      // A checkpoint update rewrites all keys. Delay the next update until the number of new
+      // records is large compared with the number of keys.
       roundsToSkip.put(
           partition, (int) (Math.max(savingsShortfall, 2L * latest.count()) / RECORDS_PER_ROUND));
       log.debug(
@@ -213,8 +216,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   }
 
   /**
-   * Returns whether the checkpoint file exists. Checked first, because opening the store loads many
-   * classes.
+   * Returns whether the checkpoint file exists. Callers check this before opening the checkpoint
+   * store, to avoid loading the store's many classes needlessly.
    */
   private boolean fileExists() {
     return !openStore.isEmpty() || RebuildableKeyValueStoreFactory.exists(file);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CoordinatorEffects {
 
-  /** The continuation that runs when an append is committed or fails. */
+  /** The callback that runs when a log append is committed or fails. */
   public interface CommitCallback {
     /**
      * Handles the result of the append.
@@ -44,18 +44,18 @@ public final class CoordinatorEffects {
     responses.add(() -> callback.accept(result));
   }
 
-  /** Queues responses that were collected in another instance. */
+  /** Adds the responses collected in another {@code CoordinatorEffects} to this one. */
   public void addResponses(CoordinatorEffects deferred) {
     responses.addAll(deferred.responses);
   }
 
-  /** Queues a non-transactional append and its continuation. */
+  /** Queues a non-transactional log append and the callback for its result. */
   public void append(List<CoordinatorRecord> records, CommitCallback whenCommitted) {
     appends.add(new Append(records, null, whenCommitted));
   }
 
   /**
-   * Queues an append and its continuation.
+   * Queues a log append and the callback for its result.
    *
    * @param producer the transactional producer; null for a non-transactional append
    */

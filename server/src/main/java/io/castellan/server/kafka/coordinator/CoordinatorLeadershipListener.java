@@ -52,9 +52,9 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
   }
 
   /**
-   * Unloads the coordinator shard of a partition. After a storage error the shard is unloaded
-   * regardless of the leader epoch, because the controller then elects another leader. If the log
-   * recovers, this broker may lead again in the same epoch.
+   * Unloads the coordinator shard of a partition. After a storage error the controller elects
+   * another leader, so the shard is unloaded without checking the leader epoch. The epoch is also
+   * forgotten, because this broker may lead again in the same epoch if the log recovers.
    */
   private static void resign(
       CoordinatorRuntime<?> runtime, int partition, int leaderEpoch, ErrorCode error) {

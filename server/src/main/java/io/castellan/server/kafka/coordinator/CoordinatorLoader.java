@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays a partition's log into a checkpoint or into a shard that does not serve requests yet.
+ * Replays a partition's log, either to build a checkpoint or to load a coordinator shard.
  * Transactional records are applied at their COMMIT marker; those of aborted or still open
  * transactions are not. Not thread-safe.
  */
@@ -40,7 +40,7 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
     return openTransactions;
   }
 
-  /** Returns whether any transaction is open at the current position. */
+  /** Returns whether the records replayed so far leave any transaction open. */
   boolean isInTransaction() {
     return !openTransactions.isEmpty();
   }

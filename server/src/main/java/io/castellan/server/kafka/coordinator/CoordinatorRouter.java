@@ -62,9 +62,10 @@ public final class CoordinatorRouter<S extends CoordinatorShard> {
   }
 
   /**
-   * Continues an operation on the shard of a key; see {@link CoordinatorRuntime#resume}. A broker
-   * that has just started may have loaded shards before it knows the partition count. The task then
-   * runs on every shard, and shards that did not start the operation must ignore it.
+   * Runs a follow-up task of an operation on the key's shard; see {@link
+   * CoordinatorRuntime#resume}. A broker that has just started may not know the internal topic's
+   * partition count yet, and so cannot find that shard. The task then runs on every loaded shard,
+   * and shards that did not start the operation must ignore it.
    */
   public void resume(String key, CoordinatorRuntime.Task<S> task) {
     int count = partitionCount.getAsInt();

@@ -37,14 +37,15 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private static final int INITIAL_BATCH_BYTES = 512;
 
   /**
-   * A sentinel leader epoch that makes the coordinator resign whatever its current epoch is, and
-   * forget that epoch.
+   * A special leader epoch for resignations. The coordinator resigns without comparing epochs and
+   * forgets its current epoch, so that a later election with any epoch is accepted.
    */
   static final int ANY_EPOCH = -1;
 
   /**
-   * The maximum number of responses that a caller's thread sends when it runs a task inline. More
-   * are left to the lane's own thread, so that the caller is not delayed.
+   * A task that runs inline on the submitting thread sends its responses there only if it has at
+   * most this many. Otherwise the lane's own thread sends them, so that the submitter is not
+   * delayed.
    */
   private static final int MAX_INLINE_RESPONSES = 16;
 
@@ -162,7 +163,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void startLoad(PartitionContext context) {
-    // Discard the buffered transaction markers, because the new load reads them from the log.
+    // Discard the transaction markers that were buffered during an earlier load attempt, because
+    // this attempt reads them from the log.
     context.earlyMarkers.clear();
     context.timer.cancel();
     context.timer = new CoordinatorTimer(context.lane, () -> onTimer(context));
@@ -188,7 +190,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     }
   }
 
-  /** Returns whether the load is still the latest one and has not been cancelled. */
+  /**
+   * Returns whether the given attempt to load the shard is still the latest one and has not been
+   * cancelled.
+   */
   private boolean isCurrent(PartitionContext context, int generation) {
     return context.loadGeneration == generation && context.loading;
   }
@@ -226,9 +231,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Schedules another load attempt. Clients are directed here as long as this broker leads the
-   * partition, so it keeps retrying: a disk error may be transient, and the log contents may
-   * change.
+   * Schedules another attempt to load the shard. Retries continue as long as this broker leads the
+   * partition, because clients have no other coordinator to use. A retry can succeed if a disk
+   * error was transient or the log contents have changed.
    */
   private void scheduleReload(PartitionContext context, ErrorCode outcome) {
     int backoffMs = context.reloadBackoffMs;
@@ -277,8 +282,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Calls the shard's load callback and returns whether it succeeded. Inconsistent log contents may
-   * make it throw. That leaves only this partition without a coordinator until the next attempt.
+   * Notifies the shard that its log is loaded, and returns false if the shard throws because its
+   * records are inconsistent. Only this partition is affected: it has no coordinator until the next
+   * load attempt.
    */
   private boolean tryInitialize(
       PartitionContext context, CoordinatorLoadResult<S> loadResult, CoordinatorEffects out) {
@@ -362,8 +368,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Continues an operation that a shard has started, if the shard is still loaded. Never rejected
-   * for overload. Thread-safe.
+   * Runs a follow-up task of an operation that a shard has already started, if the shard is still
+   * loaded. Unlike a new request, the task is accepted even when the lane's queue is full.
+   * Thread-safe.
    */
   public void resume(int partition, Task<S> task) {
     PartitionContext context = contexts.get(partition);
@@ -454,8 +461,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private void applyEffects(PartitionContext context, S shard, CoordinatorEffects out) {
     List<Runnable> responses = out.responses();
     if (responses.size() > MAX_INLINE_RESPONSES && context.lane.isRunningInline()) {
-      // Send the responses from a zero-delay timer, because timers always run on the lane's own
-      // thread and so do not delay the calling thread.
+      // This task runs inline on the caller's thread, which sending many responses would delay.
+      // Schedule them with zero delay, so that the lane's own thread sends them.
       context.lane.schedule(0, () -> responses.forEach(Runnable::run));
     } else {
       responses.forEach(Runnable::run);
@@ -476,8 +483,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           (error, offset) ->
               context.lane.execute(
                   () -> {
-                    // If the shard was unloaded during the append, fail the append here. Unloading
-                    // fails all other waiting requests, but not those that wait for an append.
+                    // If the shard was unloaded while this append was in flight, report the append
+                    // as failed. The unload itself does not fail requests that are waiting for an
+                    // append.
                     ErrorCode outcome =
                         context.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
                     if (outcome == ErrorCode.NONE) {
@@ -497,9 +505,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Passes the records of a committed append to the buffer that tracks open transactions. This
-   * always happens before the transaction's marker is handled, because the marker follows the
-   * records both in the log and on this lane.
+   * Passes the records of a successful append to the buffer of open transactions. For transactional
+   * records, this always happens before their commit or abort marker is handled, because the marker
+   * comes later both in the log and on this lane.
    */
   private static void onWritten(
       PendingTransactionalRecords open,

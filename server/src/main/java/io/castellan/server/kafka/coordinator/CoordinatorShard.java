@@ -24,9 +24,9 @@ public interface CoordinatorShard {
   boolean waitsForReplicas();
 
   /**
-   * Returns whether the shard is reloaded after a wall clock jump, which is needed if it compares
-   * the current time with stored timestamps. Operations that it has started must not affect the
-   * reloaded shard, which has the same leader epoch.
+   * Returns whether the shard must be reloaded after the wall clock jumps. A shard needs this if it
+   * compares the current time with stored timestamps. The reloaded shard has the same leader epoch,
+   * so such a shard must not let its earlier operations affect the reloaded one.
    */
   boolean reloadsOnClockJump();
 

@@ -45,7 +45,10 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
     return topic;
   }
 
-  /** Returns the log from which shards are loaded, and to which they must therefore write. */
+  /**
+   * Returns the log from which shards are loaded. The shards must append their records to the same
+   * log.
+   */
   CoordinatorLog log() {
     return log;
   }
@@ -91,7 +94,7 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   }
 
   /**
-   * Considers a checkpoint update after a partition's log has grown; see {@link
+   * Lets the checkpoint store update a partition's checkpoint after its log has grown; see {@link
    * CoordinatorCheckpointStore#onRound}.
    */
   void onCheckpointRound(int partition) {

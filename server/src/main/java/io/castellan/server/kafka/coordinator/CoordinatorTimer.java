@@ -5,14 +5,16 @@ import io.castellan.server.lane.ScheduledTaskHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock and timer of a coordinator shard. The clock starts at the wall clock time of the load
- * and then advances monotonically. It must be wall clock time because records store it, and must
- * not jump because session timeouts depend on it. Owned by the shard's lane.
+ * The clock and timer of a coordinator shard. The clock starts at the wall clock time when the
+ * shard is loaded, and then advances monotonically. It is based on the wall clock because its
+ * readings are stored in records. It must not jump, because session timeouts depend on it. Owned by
+ * the shard's lane.
  */
 final class CoordinatorTimer {
   /**
-   * The largest difference from the wall clock that does not count as a jump. It is smaller than
-   * any timeout that is measured against another broker's timestamps.
+   * If the coordinator's clock differs from the wall clock by more than this, the wall clock is
+   * considered to have jumped. The value is smaller than any timeout that depends on timestamps
+   * written by another broker.
    */
   private static final int TOLERANCE_MS = 10_000;
 

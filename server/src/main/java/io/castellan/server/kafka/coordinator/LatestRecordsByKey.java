@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 final class LatestRecordsByKey implements CoordinatorRecordSink {
-  /** The size at which a block is closed. A block exceeds it by at most one record. */
+  /**
+   * The target size of a block of serialized checkpoint records. A block exceeds it by at most one
+   * record.
+   */
   private static final int BLOCK_BYTES = 128 * 1024;
 
   /** The estimated heap overhead per record. */
@@ -35,7 +38,10 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
   private final BooleanSupplier isCancelled;
   private long sizeInBytes;
 
-  /** The offset up to which a log was read completely, and the number of records read. */
+  /**
+   * The result of reading a log: the offset below which no record is missing, and the number of
+   * records read.
+   */
   record ReadProgress(long offset, long recordCount) {}
 
   private record Value(long timestampMs, Bytes bytes) {}
@@ -52,10 +58,10 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
   }
 
   /**
-   * Reads a log up to its first open transaction. Later records may be included too; a reader that
-   * continues from the returned offset replays them again.
+   * Reads a log up to its first open transaction. Some records beyond the returned offset may also
+   * be collected, and are read again by a caller that resumes from that offset.
    *
-   * @return the offset up to which all records are included, and the number of records read
+   * @return the offset below which all records were collected, and the number of records read
    */
   ReadProgress readLog(CoordinatorLog log, int partition, long from) {
     CoordinatorLoader loader = new CoordinatorLoader(this);
@@ -105,7 +111,10 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
     return (long) key.size() + valueBytes + OVERHEAD_BYTES;
   }
 
-  /** Serializes the records and passes each block to the sink. */
+  /**
+   * Serializes the records into blocks of about {@link #BLOCK_BYTES} and passes each block to the
+   * sink.
+   */
   void forEachBlock(Consumer<byte[]> sink) {
     ByteBuf block = Unpooled.buffer(BLOCK_BYTES);
     values.forEach(

@@ -42,7 +42,8 @@ final class LenientCoordinatorRecordReplayer implements CoordinatorRecordSink {
   public void replay(long offset, ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
     try {
       shard.replay(key, value, timestampMs);
-    } catch (RuntimeException e) { // untrusted bytes can cause any runtime exception
+    } catch (RuntimeException e) {
+      // parsing a malformed record can throw any runtime exception
       if (countSkipped()) {
         log.warn(
             "Skipping an unreadable coordinator record topic={} partition={} offset={}"
@@ -80,7 +81,7 @@ final class LenientCoordinatorRecordReplayer implements CoordinatorRecordSink {
     return bytes.limit() < Short.BYTES ? "none" : String.valueOf(bytes.getShort(0));
   }
 
-  /** Returns the number of skipped records. */
+  /** Returns the number of unreadable records that were skipped during replay. */
   int skippedCount() {
     return count;
   }

@@ -3,9 +3,10 @@ package io.castellan.server.kafka.coordinator;
 import io.castellan.kafka.protocol.Uuid;
 
 /**
- * Identifies the contents of a log up to an offset. Two logs with the same topic id whose last
- * record before the offset has the same leader epoch are identical up to there (KIP-101), apart
- * from compaction. State derived from one is therefore valid for the other.
+ * Identifies the contents of a log up to an offset. Two replicas of a partition are identical up to
+ * that offset, apart from compaction, if their topic ids match and their last records before the
+ * offset have the same leader epoch (KIP-101). Coordinator state built from one replica is then
+ * valid for the other.
  *
  * @param topicId never zero
  * @param startOffset the log start offset

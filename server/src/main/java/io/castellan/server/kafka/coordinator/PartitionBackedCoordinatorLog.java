@@ -108,7 +108,8 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
           return ErrorCode.NONE;
         }
         long next = readBatches(slice, buffer.clear(), offset, sink);
-        // Validate the next offset, because a corrupt batch may claim any last offset.
+        // Check that the next offset advances and stays within the log, because a corrupt batch
+        // header can hold any last offset.
         if (next <= offset || (next > end && next > handle.view().logEndOffset())) {
           throw new IOException(
               "Corrupt batch at offset "

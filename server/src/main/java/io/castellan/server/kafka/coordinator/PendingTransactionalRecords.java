@@ -24,13 +24,16 @@ final class PendingTransactionalRecords implements OpenTransactionRecordKeys {
   private static final class KeyState {
     final Bytes keyBytes;
 
-    /** The number of pending records with this key. */
+    /** The number of records with this key that belong to open transactions. */
     int pending;
 
-    /** The offset of the latest pending record. */
+    /** The offset of the latest record with this key that belongs to an open transaction. */
     long pendingOffset = -1;
 
-    /** The offset of the latest applied record. */
+    /**
+     * The offset of the latest record with this key that has been applied to the coordinator's
+     * state.
+     */
     long appliedOffset = -1;
 
     KeyState(Bytes keyBytes) {
@@ -68,7 +71,8 @@ final class PendingTransactionalRecords implements OpenTransactionRecordKeys {
   }
 
   /**
-   * Reports a non-transactional record, which supersedes earlier pending records with the same key.
+   * Notes that a non-transactional record was applied. It supersedes earlier records with the same
+   * key in open transactions.
    */
   void onApplied(long offset, Bytes keyBytes) {
     KeyState key = keys.get(keyBytes);

@@ -118,8 +118,8 @@ public final class ClassicGroupRequestRouter {
   }
 
   /**
-   * Wraps the callback of the leader's first SyncGroup in a generation, so that its success counts
-   * as a completed rebalance.
+   * Wraps the callback of the group leader's SyncGroup request, so that a successful response is
+   * counted in the metric of completed rebalances.
    */
   private Consumer<ClassicSyncGroupResult> withRebalanceMetric(
       ClassicGroup group,

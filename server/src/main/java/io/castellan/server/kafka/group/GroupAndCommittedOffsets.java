@@ -41,9 +41,10 @@ final class GroupAndCommittedOffsets {
   }
 
   /**
-   * Returns the expired offsets. The group determines when retention starts, unless the client set
-   * an explicit expiration time. Offsets with an in-flight commit are excluded, because the
-   * tombstone would follow that commit in the log.
+   * Returns the partitions whose committed offsets have expired. The group determines when
+   * retention starts, unless the client set an explicit expiration time. A partition with an
+   * in-flight commit is excluded, because its tombstone would be appended after that commit and
+   * delete the new offset.
    */
   List<TopicPartition> expiredOffsets(long retentionMs, long nowMs) {
     Group.OffsetRetention retention = group.retention();

@@ -92,8 +92,8 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Runs an action on a consumer, share or streams group. An empty group of another type may be
-   * converted.
+   * Runs an action on a consumer, share or streams group. If an empty group of another type has the
+   * same id, it may be replaced by a group of the requested type.
    *
    * @param type the class that implements the group type
    * @param createIfAbsent whether to create the group if it does not exist or holds only offsets
@@ -121,15 +121,15 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       return;
     }
     G group = type.cast(groups.create(groupId, kind));
-    // Pending members do not prevent the replacement of an empty classic group, because their
-    // member ids are also valid in any other group type.
+    // An empty classic group can be replaced even if it has handed out member ids that are not yet
+    // used to join. Those ids remain valid in a group of any other type.
     boolean replaceable =
         previous != null
             && previous.isEmpty()
             && (previous.kind() == GroupKind.CLASSIC || !previous.hasPendingMembers());
     if (previous != null && replaceable) {
-      // When replacing a classic group, write tombstones for all of its possible records, because
-      // the log may hold one that a previous coordinator failed to delete.
+      // When replacing a classic group, write tombstones for every record that could exist under
+      // its id. The log may still hold a record that a previous coordinator failed to delete.
       group.replace(
           previous instanceof ClassicGroup classic
               ? classic.allTombstones()
@@ -234,9 +234,9 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns false: loading does not wait for the ISR. Losing an offset commit only makes a group
-   * consume some records again, as any failure can, and groups should keep consuming while the
-   * partition is below its min ISR.
+   * Returns false: after loading, the group coordinator serves requests without waiting for the ISR
+   * to replicate its log. Groups should keep consuming while the partition is below its min ISR,
+   * and a lost offset commit only makes a group consume some records again.
    */
   @Override
   public boolean waitsForReplicas() {

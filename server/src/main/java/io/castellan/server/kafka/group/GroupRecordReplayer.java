@@ -75,8 +75,8 @@ final class GroupRecordReplayer {
                     .values()
                     .forEach(
                         group -> {
-                          // If two groups have the same id, the empty one is left over from an
-                          // incomplete deletion.
+                          // If the log holds two groups of different types with the same id, the
+                          // empty group is left over from an incomplete deletion and is dropped.
                           GroupAndCommittedOffsets other = groups.get(group.id());
                           boolean superseded =
                               group.isEmpty() && other != null && !other.group.isEmpty();
@@ -89,8 +89,8 @@ final class GroupRecordReplayer {
   }
 
   /**
-   * Applies the replayed offsets of a committed transaction and discards any other replayed
-   * records.
+   * Applies the offsets that a committed transaction wrote. Any group metadata records in the
+   * transaction are discarded.
    */
   void finishTransaction(long nowMs) {
     storedOffsets.drainTo(

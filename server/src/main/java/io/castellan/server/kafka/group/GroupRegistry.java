@@ -105,7 +105,7 @@ final class GroupRegistry {
         });
   }
 
-  /** Removes the entry and returns whether it was registered. */
+  /** Removes a group with its committed offsets, and returns whether it was in the registry. */
   boolean remove(GroupAndCommittedOffsets entry) {
     return groups.remove(entry.group.id(), entry);
   }
@@ -151,7 +151,8 @@ final class GroupRegistry {
         // stale, because its group has been rescheduled.
         entry.timerDeadlineMs = Long.MAX_VALUE;
         entry.group.onTime(nowMs, out);
-        // Wait at least 1 ms, so that tiny client timeouts cannot make a group monopolize the lane.
+        // Schedule the group's next timer at least 1 ms ahead, so that a group with very short
+        // client timeouts cannot monopolize the lane.
         schedule(entry, Math.max(entry.group.wakeAtMs(), nowMs + 1));
       }
     }

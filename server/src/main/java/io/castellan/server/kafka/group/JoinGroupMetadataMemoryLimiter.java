@@ -23,7 +23,7 @@ public final class JoinGroupMetadataMemoryLimiter {
   private final LongUnaryOperator addAndGet;
 
   /**
-   * Creates a budget.
+   * Creates a memory budget for JoinGroup metadata.
    *
    * @param addAndGet adds to the bytes in use and returns the new total; called on the lanes of all
    *     shards
@@ -34,8 +34,9 @@ public final class JoinGroupMetadataMemoryLimiter {
   }
 
   /**
-   * One shard's part of the budget. It is recomputed from the groups, so the bytes are released
-   * however a member is removed. Owned by the shard's lane.
+   * Tracks one shard's use of the JoinGroup metadata budget. The usage is recomputed from the
+   * shard's groups, so a member's bytes are released no matter how the member was removed. Owned by
+   * the shard's lane.
    */
   final class Account {
     private final GroupRegistry groups;
@@ -78,7 +79,10 @@ public final class JoinGroupMetadataMemoryLimiter {
       return true;
     }
 
-    /** Recomputes the bytes in use. Must be called after members may have joined or left. */
+    /**
+     * Recomputes how much of the JoinGroup metadata budget this shard's groups use. Must be called
+     * after members may have joined or left.
+     */
     void update() {
       if (largeGroups.isEmpty()) {
         return;

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class OffsetCommitManager {
   /**
-   * Limit on the total key size of one commit. Each key repeats the group id and topic, so the keys
-   * can be far larger than the request.
+   * The maximum total size of the record keys that one offset commit writes. Each key repeats the
+   * group id and topic name, so the keys can be far larger than the request.
    */
   private final int maxKeyBytes = KafkaRequestResourceLimits.get().client().maxCopiedBytes();
 
@@ -93,7 +93,8 @@ final class OffsetCommitManager {
               continue;
             }
             errors.set(i, appendError);
-            // Transactional offsets are applied by replay when the transaction commits.
+            // Apply only non-transactional offsets here. Transactional offsets are applied later,
+            // when their transaction commits.
             if (appendError == ErrorCode.NONE && producer == null) {
               CommitOffsetsRequest.Offset offset = request.offsets().get(i);
               // If the group was deleted during the append, recreate it, because the log now holds

@@ -13,17 +13,23 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays offset commit records into maps by group. There may be millions of records, and clients
- * wait for the load while this code is not yet JIT-compiled. The format that brokers have written
- * since 2.1 therefore has a hand-written fast path; other versions use the codec, which needs
- * millions of records to warm up. Strings and partitions shared between records are deduplicated.
+ * Replays offset commit records into one map per group. There may be millions of records, and
+ * clients are waiting for the load while the JIT compiler is still warming up. The record format
+ * used since Kafka 2.1 therefore has a dedicated fast parser. Other versions use the general codec,
+ * which is fast only after millions of records. Equal strings and partitions are stored only once.
  * Not thread-safe.
  */
 final class OffsetCommitRecordReplayer {
-  /** Longer strings are left to the codec, which validates their UTF-8 encoding. */
+  /**
+   * The maximum length of a string that is parsed directly, for speed. Longer strings go through
+   * the general codec, which validates their UTF-8 encoding.
+   */
   private static final int MAX_FAST_PATH_STRING_BYTES = 4096;
 
-  /** The value version that the fast path parses. */
+  /**
+   * The only offset commit value version that is parsed directly, for speed. Other versions go
+   * through the general codec.
+   */
   private static final short FAST_PATH_VALUE_VERSION = 3;
 
   private final Map<String, Map<TopicPartition, CommittedOffset>> byGroup = new HashMap<>();
@@ -38,8 +44,8 @@ final class OffsetCommitRecordReplayer {
     private String text = "";
 
     /**
-     * Reads a string with an int16 length prefix. Returns null, leaving the position undefined, if
-     * the codec must parse it instead.
+     * Reads a string with an int16 length prefix. Returns null if the record must be parsed by the
+     * general codec instead; the buffer position is then undefined.
      */
     @Nullable String read(ByteBuffer in) {
       int size = in.remaining() < Short.BYTES ? -1 : in.getShort();

@@ -21,7 +21,10 @@ final class OffsetCommitRecordSerde {
 
   private static final short VALUE_VERSION = 3;
 
-  /** The last value version with an expiration timestamp. Only old clients set one. */
+  /**
+   * The last version of the offset commit record's value that has an expiration timestamp. Only old
+   * clients request such a timestamp.
+   */
   private static final short EXPIRING_VALUE_VERSION = 1;
 
   private OffsetCommitRecordSerde() {}

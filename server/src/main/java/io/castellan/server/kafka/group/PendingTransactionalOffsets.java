@@ -17,7 +17,10 @@ import java.util.function.BiPredicate;
 final class PendingTransactionalOffsets {
   private OpenTransactionRecordKeys pendingKeys = OpenTransactionRecordKeys.NONE;
 
-  /** Starts tracking the log's open transactions, once the log is loaded. */
+  /**
+   * Sets the view of the record keys that open transactions have written. Called once the log is
+   * loaded.
+   */
   void track(OpenTransactionRecordKeys keys) {
     pendingKeys = keys;
   }

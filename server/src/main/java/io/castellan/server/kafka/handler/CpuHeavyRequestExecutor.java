@@ -22,13 +22,16 @@ public final class CpuHeavyRequestExecutor {
 
   private CpuHeavyRequestExecutor() {}
 
-  /** Returns the pool. Its threads start on demand and exit when idle. */
+  /**
+   * Returns the thread pool for CPU-heavy requests. Its threads start on demand and exit when idle.
+   */
   public static Executor executor() {
     return BlockingTaskThreadPools.bulk();
   }
 
   /**
-   * Runs a request's work in the pool if it has many entries, and otherwise on the calling thread.
+   * Runs the work of a request on the thread pool for CPU-heavy requests if the request has many
+   * entries, and otherwise on the calling thread.
    */
   public static void run(
       long entries, RequestContext context, KafkaResponder<?> responder, Runnable work) {

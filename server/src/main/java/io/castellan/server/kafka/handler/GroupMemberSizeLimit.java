@@ -8,13 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the size of the member data that is stored in one group record. The record is batched with
- * those of other members, whose requests must not fail because one record is too large for the log.
+ * Limits the size of a group member's metadata. Its log record is written in one batch with those
+ * of other members, so a record that is too large for the log would fail their requests too.
  */
 public final class GroupMemberSizeLimit {
   /**
-   * The limit in characters. At up to three bytes per character, a record stays below the default
-   * {@code max.message.bytes} of 1 MiB.
+   * The maximum size of a group member's metadata, in characters. At up to three bytes per
+   * character, its record stays below the default {@code max.message.bytes} of 1 MiB.
    */
   static final int MAX_CHARS = 256 * 1024;
 
@@ -66,7 +66,10 @@ public final class GroupMemberSizeLimit {
     return chars;
   }
 
-  /** Returns the error message if the size exceeds the limit, otherwise null. */
+  /**
+   * Returns an error message if a field of a member's metadata has too many characters, otherwise
+   * null.
+   */
   public static @Nullable String checkLimit(String fieldName, long chars) {
     return chars <= MAX_CHARS
         ? null

@@ -18,8 +18,9 @@ public final class LegacyTransactionErrorMapper {
   }
 
   /**
-   * Maps a transaction coordinator's error for a client that sent its request to a partition leader
-   * or group coordinator. Unmapped, the client would treat it as fatal or look for another broker.
+   * Translates a transaction coordinator's error for a producer that sent its request to a
+   * partition leader or group coordinator. The producer would treat the original error as fatal, or
+   * would look for another broker.
    *
    * @param supportsAbortable whether the client supports {@code TRANSACTION_ABORTABLE} (KIP-890)
    * @param retriableError the error that makes the client retry on the same broker
@@ -34,8 +35,8 @@ public final class LegacyTransactionErrorMapper {
           // UNKNOWN_TOPIC_OR_PARTITION means that the coordinator's metadata does not have this
           // partition yet.
           UNKNOWN_TOPIC_OR_PARTITION,
-          // OPERATION_NOT_ATTEMPTED means that the coordinator does not yet know another partition
-          // of the request.
+          // OPERATION_NOT_ATTEMPTED means that a different partition in the same request is missing
+          // from the coordinator's metadata.
           OPERATION_NOT_ATTEMPTED,
           COORDINATOR_LOAD_IN_PROGRESS,
           COORDINATOR_NOT_AVAILABLE,

@@ -11,9 +11,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deduplicates the entries of a request. The work is done once per distinct entry, and the response
- * repeats the result for each duplicate, as Apache Kafka does. A duplicate therefore costs only its
- * encoding, which {@link RequestContext#onRepeatedResults} bounds.
+ * Deduplicates the entries of a request. Each distinct entry is processed once, and the response
+ * repeats the result for each duplicate, as Apache Kafka does. Duplicates therefore only enlarge
+ * the response, and {@link RequestContext#onRepeatedResults} limits that growth.
  *
  * @param <T> the entry type
  */
@@ -21,7 +21,9 @@ public final class RequestEntryDeduplicator<T> {
   private final List<T> distinct = new ArrayList<>();
   private final BitSet repeated = new BitSet();
 
-  /** For each entry, the index of its first occurrence in {@link #distinct}. */
+  /**
+   * For each entry of the request, the index in {@link #distinct} of the entry that represents it.
+   */
   private final int[] slots;
 
   private RequestEntryDeduplicator(int count) {

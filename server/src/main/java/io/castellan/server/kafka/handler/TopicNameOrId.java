@@ -44,7 +44,7 @@ public record TopicNameOrId(@Nullable String name, Uuid id) implements Comparabl
         : ErrorCode.NONE;
   }
 
-  /** Returns the name, or the empty string if the ID is unknown. */
+  /** Returns the topic name, or the empty string if the request gave an unknown topic ID. */
   public String nameOrEmpty() {
     return name == null ? "" : name;
   }

@@ -108,7 +108,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void updateResumesFromCheckpointOffset() {
+  void checkpointUpdateReadsOnlyRecordsAppendedSinceLastCheckpoint() {
     append(1, "a", "1");
     try (CoordinatorCheckpointStore checkpoints = open()) {
       checkpoints.update(PARTITION);
@@ -171,7 +171,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void createsCheckpointFileOnlyIfItAvoidsReplayingEnoughRecords() {
+  void createsCheckpointFileOnlyOnceLogHasEnoughSupersededRecords() {
     append(1, "a", "1");
     append(2, "b", "2");
     append(3, "a", "3");
@@ -189,8 +189,8 @@ class CoordinatorCheckpointStoreTest {
   }
 
   /**
-   * Reading the log is expensive, so checkpoint updates are skipped until the log can be long
-   * enough for a checkpoint to pay off.
+   * Reading the log is expensive, so checkpoint updates are skipped until enough records have been
+   * appended that a checkpoint could shorten loading.
    */
   @Test
   void skipsCheckpointUpdatesUntilEnoughRecordsWereAppended() {

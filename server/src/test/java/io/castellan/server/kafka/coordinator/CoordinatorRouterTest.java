@@ -10,7 +10,8 @@ class CoordinatorRouterTest {
 
   @Test
   void partitionForKeyMatchesApacheKafka() {
-    // The last two keys have a negative hash and a hash of Integer.MIN_VALUE.
+    // "console-consumer-12345" has a negative hash code, and "polygenelubricants" hashes to
+    // Integer.MIN_VALUE.
     for (String key : List.of("", "group", "console-consumer-12345", "polygenelubricants")) {
       for (int count : new int[] {1, 3, 50}) {
         assertEquals(

@@ -152,7 +152,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void rejectsRequestsAfterLoadUntilIsrHasReplicatedLog() {
+  void returnsLoadInProgressUntilWholeIsrHasReplicatedTheLoadedLog() {
     waitsForReplicas = true;
     lead(0, 1);
     runtime.submit(
@@ -238,7 +238,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void transactionMarkerSeenDuringLoadDoesNotCommitProducersNextTransaction() {
+  void commitMarkerArrivingDuringLoadDoesNotCommitTheNextTransaction() {
     appendTransactional(7, 0, "first");
     appendMarker(1, 7, ControlRecord.Type.COMMIT);
     appendTransactional(7, 2, "next");
@@ -309,7 +309,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void inconsistentLogAffectsOnlyItsOwnPartition() {
+  void partitionThatFailsToLoadDoesNotBlockOtherPartitions() {
     appendPlain(0, "a", "contradiction");
     lead(3, 0);
     runtime.submit(
@@ -407,7 +407,8 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void largeNumberOfResponsesIsSentByLaneThreadNotCallingThread() throws InterruptedException {
+  void taskWithManyResponsesSendsThemFromLaneThreadInsteadOfCallingThread()
+      throws InterruptedException {
     lead(0, 1);
     Lane lane = lanes.all().get(0);
     lane.start();
@@ -544,7 +545,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void reloadsShardInsteadOfFiringTimerAfterClockJump() {
+  void wallClockJumpReloadsCoordinatorShardWithoutFiringItsTimer() {
     lead(3, 0);
     runtime.submit(
         3, (shard, nowMs, out) -> shard.wakeAtMs = nowMs + 50, error -> results.add("refused"));

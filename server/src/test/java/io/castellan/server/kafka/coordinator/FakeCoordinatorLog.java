@@ -25,7 +25,10 @@ final class FakeCoordinatorLog implements CoordinatorLog {
   /** The start offset of the last read. */
   long readFrom = -1;
 
-  /** The last stable offset for committed reads; {@link Long#MAX_VALUE} for the log end. */
+  /**
+   * The last stable offset, at which read_committed reads stop; {@link Long#MAX_VALUE} lets them
+   * read to the log end.
+   */
   long stableOffset = Long.MAX_VALUE;
 
   @Override

@@ -54,7 +54,7 @@ class PartitionBackedCoordinatorLogTest {
   }
 
   @Test
-  void passesEachBatchToSinkSeparately() {
+  void readDeliversRecordBatchesOneAtATime() {
     assertEquals(List.of(1L, 2L), read(ErrorCode.NONE));
   }
 

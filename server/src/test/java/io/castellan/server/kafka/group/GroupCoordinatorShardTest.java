@@ -355,7 +355,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void deletesEmptyGroupWithItsLastOffset() {
+  void deletesEmptyGroupWhenItsLastOffsetIsDeleted() {
     TopicPartition other = new TopicPartition("t", 1);
     commit("g", -1, 42, "");
     assertEquals(ErrorCode.NONE, deleteOffset("g", T0));
@@ -385,7 +385,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void keepsOffsetWhoseCommitIsAppendedAfterGroupDeletion() {
+  void offsetCommittedWhileGroupDeletionIsInFlightSurvivesTheDeletion() {
     commit("g", -1, 7, "");
     AtomicReference<ErrorCode> deleted = new AtomicReference<>();
     CoordinatorEffects deletion = new CoordinatorEffects();
@@ -488,8 +488,8 @@ class GroupCoordinatorShardTest {
   }
 
   /**
-   * Starts an offset commit for group g. It reaches the log only when the returned effects are
-   * applied.
+   * Starts an offset commit for group "g". The commit is written to the log only when the test
+   * applies the returned {@link CoordinatorEffects}.
    */
   private CoordinatorEffects beginCommit(long offset) {
     CoordinatorEffects out = new CoordinatorEffects();

@@ -63,7 +63,7 @@ class OffsetCommitRecordReplayerTest {
   }
 
   @Test
-  void readsLongNamesAndDirectBuffers() {
+  void replaysRecordsWithLongGroupAndTopicNamesOrInDirectBuffers() {
     String longName = "long".repeat(2000);
     replay(OffsetCommitRecordSerde.key(longName, new TopicPartition(longName, 3)), value(3, ""));
     byte[] key = OffsetCommitRecordSerde.key("g", PARTITION);
@@ -93,7 +93,7 @@ class OffsetCommitRecordReplayerTest {
   }
 
   @Test
-  void appliesTombstonesAndSharesTopicPartitionInstancesBetweenGroups() {
+  void tombstoneRemovesOffsetAndGroupsReuseOneTopicPartitionObject() {
     replay(OffsetCommitRecordSerde.key("a", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("b", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("c", PARTITION), value(3, ""));

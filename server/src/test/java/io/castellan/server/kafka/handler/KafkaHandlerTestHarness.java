@@ -122,7 +122,8 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
     Codecs.interpreted().of(binding.responseType(), version).write(response, wire);
   }
 
-  // The handler registered for an API has that API's request and response types.
+  // The unchecked cast is safe, because the handler registered for an API uses that API's request
+  // and response types.
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   public <Q extends Record, R extends Record> R call(ApiKey api, int version, Q request)
       throws Exception {

@@ -42,7 +42,7 @@ class TimeSlicedRegexFilterTest {
   }
 
   @Test
-  void expensiveRegexYieldsAndTimesOut() {
+  void expensiveRegexLetsOtherTasksRunAndEventuallyTimesOut() {
     List<String> ids = Collections.nCopies(1_000_000, "a".repeat(200));
     filterFor("(a{0,30}b?){30}c")
         .search(ids, found -> outcome.add("found"), () -> outcome.add("given up"));

@@ -22,7 +22,7 @@ public record StalledControllerOperation(
     Kind kind, Set<Integer> brokers, List<TopicPartition> partitions) {
   /** The type of operation that is stalled. */
   public enum Kind {
-    /** No leader candidate is online. */
+    /** The partition has no leader, because no replica that could be elected is online. */
     NO_LEADER,
     /** A target replica of a reassignment is offline. */
     REASSIGNMENT,
@@ -32,7 +32,10 @@ public record StalledControllerOperation(
 
   private record Cause(Kind kind, Set<Integer> brokers) {}
 
-  /** Returns the stalled operations, one per kind and set of brokers. */
+  /**
+   * Returns the controller operations that are waiting for offline brokers or log directories.
+   * Partitions that wait for the same brokers for the same reason share one entry.
+   */
   static List<StalledControllerOperation> findAll(
       ControllerContext context, TopicDeletionManager deletions) {
     Map<Cause, List<TopicPartition>> found = new HashMap<>();

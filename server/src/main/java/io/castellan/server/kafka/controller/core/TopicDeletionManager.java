@@ -44,7 +44,8 @@ final class TopicDeletionManager {
   }
 
   /**
-   * Starts deleting a topic unless it has a write in flight, which could recreate a deleted znode.
+   * Starts deleting a topic, unless a ZooKeeper write for the topic is in flight. Such a write
+   * could recreate a znode after its deletion.
    */
   void tryDelete(String name, ControllerEventEffects output) {
     ControllerTopicState topic = context.topics.get(name);
@@ -94,9 +95,9 @@ final class TopicDeletionManager {
   }
 
   /**
-   * Resends unconfirmed deletions to brokers that have returned or recovered a log directory. The
-   * topics are also removed from the metadata again, because a broker that only lost its session
-   * still has them.
+   * Resends unconfirmed replica deletions to brokers that have come back online or recovered a log
+   * directory. Also announces the topics' removal again, because a broker that only lost its
+   * ZooKeeper session still has them in its metadata cache.
    */
   void resendToBrokers(Set<Integer> brokerIds, ControllerEventEffects output) {
     if (brokerIds.isEmpty()) {

@@ -62,8 +62,9 @@ final class TopicZnodeWriter {
   }
 
   /**
-   * Drops the assignment changes of a write that exceeded ZooKeeper's size limit. Changes that are
-   * already in effect, such as a completed reassignment, stay pending.
+   * Drops the replica assignment changes of a topic znode write that exceeded ZooKeeper's size
+   * limit. A change that the controller has already applied, such as a completed reassignment, is
+   * kept for the next write.
    *
    * @return the partitions whose changes were dropped
    */
@@ -81,7 +82,7 @@ final class TopicZnodeWriter {
     return rejected;
   }
 
-  /** Writes the pending assignments, if there are any. */
+  /** Writes the topic's pending replica assignment changes to its znode, if there are any. */
   void writePending(ControllerTopicState topic, ControllerEventEffects output) {
     if (!topic.pendingAssignments.isEmpty()) {
       write(topic, output);

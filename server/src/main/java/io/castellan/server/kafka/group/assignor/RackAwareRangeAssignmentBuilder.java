@@ -56,8 +56,9 @@ final class RackAwareRangeAssignmentBuilder {
     final NavigableSet<MemberLoad> memberLoads = new TreeSet<>(BY_LOAD);
 
     /**
-     * The partitions assigned in this rack, grouped by their preferred racks. To make space for
-     * another partition, the builder tries to move one partition from each group to another rack.
+     * The partitions assigned to this rack's members, keyed by each partition's set of preferred
+     * racks. Partitions with the same key are interchangeable, so the builder tries to move only
+     * one per key when it needs to free a member.
      */
     final Map<Set<String>, Deque<Integer>> partitionsByRacks = new LinkedHashMap<>();
 
@@ -89,8 +90,8 @@ final class RackAwareRangeAssignmentBuilder {
   }
 
   /**
-   * Returns whether members are in different racks and some member's rack is preferred for some
-   * partitions but not all.
+   * Returns whether rack awareness can improve the assignment. That requires members in different
+   * racks, and a member whose rack is preferred by some partitions but not by all.
    */
   static boolean isRackAwarenessUseful(
       List<AssignorMemberSpec> members, List<Set<String>> preferredRacks) {
@@ -113,8 +114,8 @@ final class RackAwareRangeAssignmentBuilder {
         ownerIds,
         (partition, owner) ->
             owner.rack.name != null && preferredRacks.get(partition).contains(owner.rack.name));
-    // A rack whose members could not take another partition need not be tried again until a
-    // partition moves.
+    // The racks found to have no room for another partition. They are skipped until the assignment
+    // changes.
     Set<Rack> tried = new HashSet<>();
     for (int partition = 0; partition < assignees.length; partition++) {
       if (assignees[partition] == null && assignRackLocal(partition, tried)) {
@@ -147,8 +148,9 @@ final class RackAwareRangeAssignmentBuilder {
   }
 
   /**
-   * Assigns a partition to a member in a preferred rack, if necessary by moving another partition
-   * to an equally preferred rack. Returns whether it succeeded.
+   * Assigns a partition to a member in one of the partition's preferred racks. If those members are
+   * full, tries to move one of their partitions to another rack that suits it equally well. Returns
+   * whether the partition was assigned.
    */
   private boolean assignRackLocal(int partition, Set<Rack> tried) {
     List<Rack> candidates = new ArrayList<>();
@@ -175,8 +177,9 @@ final class RackAwareRangeAssignmentBuilder {
   }
 
   /**
-   * Moves one partition out of the rack and returns the member that lost it, which must get a
-   * replacement. Returns null if no partition can move.
+   * Reassigns one partition from a member in this rack to a member in another rack. Returns the
+   * member that lost the partition, to which the caller must assign another one, or null if no
+   * partition can move.
    */
   private @Nullable MemberLoad moveOneToOtherRack(Rack rack, Set<Rack> tried) {
     for (Deque<Integer> sameRacks : rack.partitionsByRacks.values()) {

@@ -88,7 +88,10 @@ public final class RangeAssignor implements ServerSideAssignor {
         .toList();
   }
 
-  /** Returns the subscribed topics, grouped by {@link CopartitionKey}. */
+  /**
+   * Groups the subscribed topics that have the same partition count and the same subscribers; see
+   * {@link CopartitionKey}.
+   */
   private static Collection<List<Uuid>> groupCopartitionedTopics(
       SubscribedTopicMetadata topics, Map<Uuid, List<AssignorMemberSpec>> subscribersOfTopic) {
     Map<CopartitionKey, List<Uuid>> copartitioned = new HashMap<>();
@@ -104,8 +107,8 @@ public final class RangeAssignor implements ServerSideAssignor {
   }
 
   /**
-   * Returns the member that currently owns each partition number of the co-partitioned topics. If
-   * the topics have different owners for a number, the first topic's owner is used.
+   * Returns the current owner of each partition number of the co-partitioned topics. If partition N
+   * has different owners in different topics, its owner in the first topic is used.
    */
   private static Map<Integer, String> ownerIds(
       List<Uuid> copartitioned, int count, Map<TopicIdPartition, String> owners) {

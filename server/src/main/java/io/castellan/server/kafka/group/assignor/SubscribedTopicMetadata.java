@@ -38,8 +38,8 @@ public final class SubscribedTopicMetadata {
   }
 
   /**
-   * Returns, for each partition number, the racks that host it for the most topics, in a
-   * deterministic order.
+   * Returns the preferred racks of each partition number N: the racks that host partition N of the
+   * largest number of the given topics. The order is deterministic.
    *
    * @param copartitioned topics with equal partition counts
    */

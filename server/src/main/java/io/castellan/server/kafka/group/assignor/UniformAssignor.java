@@ -31,8 +31,8 @@ public final class UniformAssignor implements ServerSideAssignor {
     List<TopicIdPartition> unassigned = keepValidAssignments(loads, topics);
     int minQuota = loads.isHomogeneous() ? partitionCount(topics) / Math.max(loads.count(), 1) : 0;
     unassigned.forEach(partition -> assignPartition(partition, loads, topics, minQuota));
-    // The first pass takes partitions only from members above the average load, so no partition has
-    // to be moved back.
+    // The first balancing pass takes partitions only from members above the average load. That
+    // avoids moving a partition that a later pass would have to move back.
     balance(loads, topics, partitionCount(topics) / Math.max(loads.count(), 1) + 1);
     while (balance(loads, topics, 0)) {
       // Each move reduces the imbalance, so the loop terminates.
@@ -97,9 +97,9 @@ public final class UniformAssignor implements ServerSideAssignor {
   }
 
   /**
-   * Moves partitions to members that have at least two fewer than the current owner.
+   * Moves partitions from their current owners to members that have at least two fewer partitions.
    *
-   * @param minLoad the load below which no member is reduced
+   * @param minLoad only members with more partitions than this give one up
    * @return whether any partition moved
    */
   private static boolean balance(

@@ -99,8 +99,8 @@ public final class ClassicGroup implements Group {
   }
 
   /**
-   * Returns how much a join would increase {@link #metadataBytes}. An existing member replaces its
-   * own metadata.
+   * Returns how much a join would increase {@link #metadataBytes}. For a member that rejoins, this
+   * is the difference between its new and its old metadata.
    */
   public long metadataGrowth(ClassicJoinGroupRequest request) {
     String instanceId = request.instanceId();
@@ -237,10 +237,10 @@ public final class ClassicGroup implements Group {
   }
 
   /**
-   * Continues as a classic group after the write of an upgrade to a consumer group failed, possibly
-   * leaving consumer group records in the log. Rewrites the classic group together with tombstones
-   * for those records. If that also fails, triggers a rebalance, so that no assignment is
-   * distributed until the log is repaired.
+   * Resumes operation as a classic group after the log write for an upgrade to a consumer group
+   * failed. That write may have left consumer group records in the log, so the classic group is
+   * written again with tombstones for them. If this write also fails, a rebalance starts, so that
+   * no assignment is distributed until the log is repaired.
    *
    * @param tombstones the tombstones for all records that the consumer group may have written
    */
@@ -352,9 +352,9 @@ public final class ClassicGroup implements Group {
   }
 
   /**
-   * Returns the retention rule of KIP-211. For an empty group, retention starts when it became
-   * empty. For standalone consumers, and for topics that a stable consumer group no longer
-   * subscribes to, it starts at the commit.
+   * Returns the rule for when offset retention starts (KIP-211). For an empty group, it starts when
+   * the group became empty. It starts at the commit time for standalone consumers, and for topics
+   * that a stable group no longer subscribes to.
    */
   @Override
   public OffsetRetention retention() {

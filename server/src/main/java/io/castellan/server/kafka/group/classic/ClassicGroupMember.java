@@ -81,8 +81,9 @@ final class ClassicGroupMember {
   }
 
   /**
-   * Returns whether the member is exempt from session expiration because it is waiting for a
-   * response. A first join is not exempt and gets five minutes at most.
+   * Returns whether the member's session cannot expire because the member is waiting for a
+   * JoinGroup or SyncGroup response. This does not apply to a new member's first JoinGroup, which
+   * expires after five minutes.
    */
   boolean isAwaitingResponse() {
     return (awaitingJoin != null && !isNew) || awaitingSync != null;

@@ -73,7 +73,10 @@ final class ClassicGroupMembers {
     return count == 0 ? null : count;
   }
 
-  /** Updates a member's supported protocols. The names are usually unchanged on a rejoin. */
+  /**
+   * Updates a member's supported protocols. The per-protocol member counts are recomputed only if
+   * the protocol names changed, which is rare on a rejoin.
+   */
   void updateProtocols(ClassicGroupMember member, List<JoinGroupProtocol> protocols) {
     metadataBytes += JoinGroupProtocol.bytes(protocols) - JoinGroupProtocol.bytes(member.protocols);
     if (haveSameNames(member.protocols, protocols)) {

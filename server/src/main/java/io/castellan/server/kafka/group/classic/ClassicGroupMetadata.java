@@ -91,8 +91,8 @@ final class ClassicGroupMetadata {
    * Writes the group's record, preceded by any pending tombstones.
    *
    * @param assignments the new assignments by member id
-   * @param whenCommitted also called if the write stops early because the generation changed or the
-   *     group died
+   * @param whenCommitted called when the write completes, or when it is abandoned because the
+   *     generation changed or the group became Dead
    */
   void store(
       Map<String, Bytes> assignments,

@@ -225,8 +225,9 @@ final class ClassicJoinGroupProcessor {
   }
 
   /**
-   * Restores the old static member after its replacement could not be stored. Removes it instead if
-   * members that joined in the meantime share no protocol with it.
+   * Undoes the replacement of a static member after the log write failed. The old member is
+   * restored, unless it no longer shares a protocol with the rest of the group, in which case it is
+   * removed.
    */
   private void revertStaticReplacement(
       ClassicGroupMember oldMember,

@@ -14,7 +14,8 @@ import java.util.Map;
  */
 final class PendingMemberIds {
   /**
-   * Limit on the total length of all ids; enough for ten thousand clients with typical client ids.
+   * The maximum total length of all pending member ids. It is enough for ten thousand clients with
+   * typical client ids.
    */
   static final int MAX_TOTAL_CHARS = 1 << 20;
 

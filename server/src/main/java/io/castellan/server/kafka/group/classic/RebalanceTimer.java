@@ -57,7 +57,8 @@ final class RebalanceTimer {
   }
 
   /**
-   * Repeats the expired initial delay if a new member joined during it, and returns whether it did.
+   * Extends the initial rebalance delay when it expires, if a new member joined during the delay.
+   * Returns whether the delay was extended.
    */
   boolean tryExtend(long nowMs) {
     if (!inInitialDelay || !newMemberAdded || remainingMs == 0) {

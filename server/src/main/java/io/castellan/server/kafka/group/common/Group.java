@@ -16,7 +16,10 @@ public interface Group {
 
   /** Determines when the retention period of a committed offset starts. */
   interface OffsetRetention {
-    /** Returns the start of the retention period, or -1 while the topic is in use. */
+    /**
+     * Returns the time at which a committed offset's retention period starts, or -1 if the offset
+     * cannot expire because the group still consumes the topic.
+     */
     long retentionStartMs(String topic, long commitTimeMs);
   }
 

@@ -37,7 +37,7 @@ final class GroupMemberDeadlines {
     byMember.remove(memberId);
   }
 
-  /** Returns a time no later than the earliest deadline. */
+  /** Returns when to next check for expired members: at or before the earliest member deadline. */
   long wakeAtMs() {
     return wakeAtMs;
   }

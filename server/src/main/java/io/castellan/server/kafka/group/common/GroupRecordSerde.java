@@ -63,7 +63,8 @@ public final class GroupRecordSerde {
    * Deserializes a log record's value and converts it to the in-memory value that a {@link
    * LogBackedGroupStateMap} holds.
    *
-   * @param value the value, starting at its version prefix; null for a tombstone, which has no row
+   * @param value the value, starting at its version prefix; null for a tombstone, in which case
+   *     null is returned
    */
   public static <T extends Record, V> @Nullable V readRow(
       @Nullable ByteBuf value, Class<T> type, Function<T, V> toRow) {

@@ -36,7 +36,7 @@ public final class GroupStateWriteQueue {
 
   private record Change(CoordinatorRecord record, Undo undo) {}
 
-  /** Reverts one change. */
+  /** Reverts one change to the group's in-memory state after its log write has failed. */
   interface Undo {
     /**
      * Reverts one change to the group's state, and returns the log record that stores the restored
@@ -109,8 +109,8 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Returns the tombstones that delete the whole group. They include the tombstones still queued
-   * for records that may be in the log but are no longer part of the group's in-memory state.
+   * Returns the tombstones that delete the whole group. These are the given tombstones plus any
+   * that are still queued, such as those for records that a failed write may have left in the log.
    *
    * @param tableTombstones the tombstones for the group's in-memory state
    */
@@ -132,8 +132,8 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Returns whether the log matches the group's in-memory state, with no write in flight and no
-   * records left to rewrite.
+   * Returns whether the log matches the group's in-memory state. That is the case if no write is in
+   * flight and no records are queued to be written.
    */
   public boolean isConsistentWithLog() {
     return !writing && recordsToPrepend.isEmpty();
@@ -183,8 +183,9 @@ public final class GroupStateWriteQueue {
             logMayDiverge = false;
             next.addResponses(responses);
           } else {
-            // NOT_ENOUGH_REPLICAS means that nothing was appended, so the log needs no repair. The
-            // error may last long, and a repair write would block read-only operations meanwhile.
+            // NOT_ENOUGH_REPLICAS means that nothing was appended, so the rolled-back state need
+            // not be rewritten to the log. This error can persist, and waiting for a rewrite would
+            // block read-only operations for that time.
             logMayDiverge |= batchIndex > 0 || error != ErrorCode.NOT_ENOUGH_REPLICAS;
             undo(batchChanges);
             ErrorCode rejection = GroupAppendErrorMapper.forModernGroup(error);
@@ -194,8 +195,8 @@ public final class GroupStateWriteQueue {
             processBatch(nowMs, next);
           }
           if (closeError == null) {
-            // Skip the callback once the queue is closed, because another coordinator may then be
-            // writing this group.
+            // Skip the afterWrite callback once the write queue is closed, because the group may
+            // have moved to another coordinator.
             afterWrite.run(nowMs, next);
           }
         });
@@ -229,11 +230,11 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Writes the group's tombstones and the records of its replacement, while operations wait. The
-   * queue must be idle.
+   * Replaces the group in the log by writing its tombstones and the records of the group that
+   * succeeds it. The queue must be idle, and new operations wait during the write.
    *
    * @param whenWritten runs once the records are committed, and must close the queue
-   * @param repairRecords the records that repair the log if the write fails and the group continues
+   * @param repairRecords the records that restore this group in the log if the write fails
    */
   public void writeFinal(
       List<CoordinatorRecord> records,
@@ -271,8 +272,8 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Rejects all waiting and future operations. Operations of the in-flight batch complete with its
-   * append.
+   * Rejects all waiting and future operations. Operations whose log write is already in flight
+   * complete when that write does.
    */
   public void close(ErrorCode error, CoordinatorEffects out) {
     closeError = error;

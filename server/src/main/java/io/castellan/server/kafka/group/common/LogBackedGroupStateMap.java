@@ -9,8 +9,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table of group state in which each row is a log record. Puts and removes are written to the log
- * and reverted if the write fails; replayed rows are only stored. Owned by its group.
+ * A map of group state in which each entry (a row) is stored as one log record. Puts and removes
+ * are written to the log and are reverted if the write fails. Rows replayed from the log only
+ * update memory. Owned by its group.
  *
  * @param <K> the row key within the group
  * @param <V> an immutable value
@@ -64,14 +65,14 @@ public final class LogBackedGroupStateMap<K, V> {
     return rows.isEmpty();
   }
 
-  /** Sets a row. An unchanged value is not written. */
+  /** Sets a key's value and writes it to the log, unless it is unchanged. */
   public void put(K key, V value) {
     if (!value.equals(rows.get(key))) {
       write(key, value);
     }
   }
 
-  /** Removes a row. */
+  /** Removes a key and writes its tombstone to the log, if the key is present. */
   public void remove(K key) {
     if (rows.containsKey(key)) {
       write(key, null);
@@ -89,7 +90,10 @@ public final class LogBackedGroupStateMap<K, V> {
         });
   }
 
-  /** Applies a row without writing it, as during log replay. */
+  /**
+   * Sets a key's value in memory only, without writing to the log. Used during log replay and
+   * rollback.
+   */
   public void load(K key, @Nullable V value) {
     V before = value == null ? rows.remove(key) : rows.put(key, value);
     listener.onChange(key, before, value);

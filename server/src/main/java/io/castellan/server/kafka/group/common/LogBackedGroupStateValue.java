@@ -18,9 +18,9 @@ public final class LogBackedGroupStateValue<V> {
   private final V defaultValue;
 
   /**
-   * Creates an empty cell.
+   * Creates a holder with no stored value.
    *
-   * @param defaultValue the value returned while there is no row
+   * @param defaultValue the value returned while none is stored
    * @param serializer converts a value to its log record, or null to a tombstone
    */
   public LogBackedGroupStateValue(
@@ -31,23 +31,23 @@ public final class LogBackedGroupStateValue<V> {
     this.table = new LogBackedGroupStateMap<>(writeQueue, (row, value) -> serializer.apply(value));
   }
 
-  /** Returns the value, or the default if there is no row. */
+  /** Returns the stored value, or the default if none is stored. */
   public V get() {
     V value = table.get(ROW);
     return value == null ? defaultValue : value;
   }
 
-  /** Returns whether the row exists. */
+  /** Returns whether a value is stored. */
   public boolean isPresent() {
     return !table.isEmpty();
   }
 
-  /** Sets the value. An unchanged value is not written. */
+  /** Sets the value and writes it to the log, unless it is unchanged. */
   public void put(V value) {
     table.put(ROW, value);
   }
 
-  /** Removes the row. */
+  /** Removes the stored value. */
   public void remove() {
     table.remove(ROW);
   }
@@ -57,12 +57,12 @@ public final class LogBackedGroupStateValue<V> {
     table.load(ROW, value);
   }
 
-  /** Returns the row's log record, or an empty list if there is no row. */
+  /** Returns the log record of the stored value, or an empty list if no value is stored. */
   public List<CoordinatorRecord> records() {
     return table.records();
   }
 
-  /** Returns the row's tombstone, or an empty list if there is no row. */
+  /** Returns the tombstone for the stored value, or an empty list if no value is stored. */
   public List<CoordinatorRecord> tombstones() {
     return table.tombstones();
   }

@@ -36,7 +36,7 @@ public final class MemberExpiryOperation implements GroupCoordinatorOperation {
   @Override
   public void apply(long nowMs) {
     for (String memberId : memberIds) {
-      // A member that sent a heartbeat while this operation was queued has a new session.
+      // Skip a member that renewed its session with a heartbeat while this operation was queued.
       if (timeouts.isExpired(memberId)) {
         removeMember.accept(memberId, nowMs);
       }

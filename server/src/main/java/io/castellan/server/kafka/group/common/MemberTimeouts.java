@@ -27,7 +27,10 @@ public final class MemberTimeouts {
   private final GroupMemberDeadlines sessions = new GroupMemberDeadlines();
   private final GroupMemberDeadlines rebalances = new GroupMemberDeadlines();
 
-  /** Whether a failed log write was rolled back since the member sessions were last checked. */
+  /**
+   * Whether a failed log write was rolled back and the members that it may have restored still need
+   * a session timeout.
+   */
   private boolean rolledBack;
 
   /**
@@ -52,7 +55,10 @@ public final class MemberTimeouts {
 
   // ---- rebalance timeout ----
 
-  /** Starts or restarts the time in which a member must revoke its assignment, rejoin or sync. */
+  /**
+   * Starts or restarts a member's rebalance timeout: the deadline for revoking its assignment, or
+   * for sending JoinGroup or SyncGroup.
+   */
   public void scheduleRebalanceTimeout(String memberId, long deadlineMs) {
     rebalances.set(memberId, deadlineMs);
   }
@@ -80,15 +86,18 @@ public final class MemberTimeouts {
     } else if (!after.equals(before)) {
       scheduleRebalanceTimeout(memberId, deadlineMs);
     } else {
-      // Restart the rebalance timeout if it is not running. That happens when it has fired, but a
-      // heartbeat arrived before the member was removed.
+      // Restart the rebalance timeout if it is not running. It may have expired already, with this
+      // heartbeat arriving before the member could be removed.
       scheduleRebalanceTimeoutIfAbsent(memberId, deadlineMs);
     }
   }
 
   // ---- expiry ----
 
-  /** Returns a time no later than the earliest deadline. */
+  /**
+   * Returns when to next check for expired members: at or before the earliest session or rebalance
+   * deadline.
+   */
   public long wakeAtMs() {
     return Math.min(sessions.wakeAtMs(), rebalances.wakeAtMs());
   }
@@ -101,7 +110,10 @@ public final class MemberTimeouts {
     return List.copyOf(expired);
   }
 
-  /** Returns whether the member is still in the group and has no running session. */
+  /**
+   * Returns whether the member's session has expired and the member has not yet been removed from
+   * the group.
+   */
   public boolean isExpired(String memberId) {
     return !sessions.has(memberId) && members.get(memberId) != null;
   }
@@ -109,21 +121,25 @@ public final class MemberTimeouts {
   // ---- failed writes ----
 
   /**
-   * Schedules another attempt to remove a member whose removal was rolled back, by giving it a
-   * short session timeout unless it has a session. Without that, a member that sends no more
-   * heartbeats would never be removed.
+   * Retries the removal of a member after the removal was rolled back. The member gets a short
+   * session timeout, unless it has renewed its session. Otherwise a member that sends no more
+   * heartbeats would stay in the group forever.
    */
   public void scheduleRemovalRetry(String memberId, long nowMs) {
     sessions.setIfAbsent(memberId, nowMs + RETRY_MS);
   }
 
-  /** Records that a write was rolled back, which may have restored removed members. */
+  /**
+   * Records that a failed log write was rolled back. The rollback may have put removed members back
+   * in the group.
+   */
   public void onRollback() {
     rolledBack = true;
   }
 
   /**
-   * Called after each write. After a rollback, schedules the removal of members with no session.
+   * Called after each log write. If the write was rolled back, it may have restored removed
+   * members, so their removal is scheduled again.
    */
   public void onWritten(long nowMs) {
     if (rolledBack) {

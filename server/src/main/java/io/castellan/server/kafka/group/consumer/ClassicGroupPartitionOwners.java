@@ -18,10 +18,10 @@ final class ClassicGroupPartitionOwners {
   private final Map<TopicIdPartition, Owner> owners = new HashMap<>();
 
   /**
-   * Records a member's partitions, except those that another member got in the same or a later
-   * generation.
+   * Records a member as the owner of partitions. If another member already claims a partition in
+   * the same or a later generation, that member remains its owner.
    *
-   * @param generation the generation in which the member got them; -1 if unknown
+   * @param generation the generation in which the member got the partitions; -1 if unknown
    */
   void add(String memberId, int generation, Set<TopicIdPartition> partitions) {
     Owner owner = new Owner(memberId, generation);

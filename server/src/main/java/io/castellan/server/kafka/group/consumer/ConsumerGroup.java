@@ -100,7 +100,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   /**
-   * Describes the group's committed state.
+   * Describes the group, showing only state that has been committed to the log.
    *
    * @param onError called instead if the coordinator cannot describe the group
    */
@@ -184,7 +184,10 @@ public final class ConsumerGroup implements ModernGroup {
     targetAssigner.onChange();
   }
 
-  /** Called by each operation of a batch whose write failed and was rolled back. */
+  /**
+   * Notifies the target assignment updater and the member timeouts that a failed log write was
+   * rolled back. Called once per operation in that write.
+   */
   void onRollback() {
     targetAssigner.onRollback();
     timeouts.onRollback();
@@ -253,9 +256,9 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   /**
-   * Returns the retention rule. For an empty group, retention starts when the last member left, as
-   * in a classic group. Apache Kafka starts it at the commit, which immediately expires old offsets
-   * of a group that pauses.
+   * Returns the rule for when offset retention starts. For an empty group, it starts when the last
+   * member left, as in a classic group. Apache Kafka starts it at the commit time, so old offsets
+   * expire as soon as all consumers stop.
    */
   @Override
   public OffsetRetention retention() {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The persistent state of a consumer group. Owned by its group. */
 final class ConsumerGroupPersistentState {
-  /** The epoch of a group that has no subscriptions yet, as in Apache Kafka. */
+  /** The initial epoch of a new group, as in Apache Kafka. */
   static final GroupEpoch INITIAL_GROUP_EPOCH = new GroupEpoch(1, 0);
 
   static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(1, 0);
@@ -163,8 +163,8 @@ final class ConsumerGroupPersistentState {
   }
 
   /**
-   * Returns the log records of the group's whole state, except the partition metadata record of
-   * brokers before 4.1.
+   * Returns the log records for the group's whole state. The legacy partition metadata record,
+   * which only brokers before 4.1 write, is left out.
    */
   List<CoordinatorRecord> records() {
     List<CoordinatorRecord> records = new ArrayList<>(epoch.records());

@@ -195,8 +195,8 @@ final class ConsumerGroupRecordSerde {
   }
 
   /**
-   * Parses partitions with their assignment epochs. Brokers before 4.2 stored no assignment epochs,
-   * so the member epoch is the default.
+   * Parses partitions with their assignment epochs. Records written by brokers before 4.2 have no
+   * assignment epochs, and the member epoch is used instead.
    */
   private static Map<TopicIdPartition, Integer> partitions(
       List<ConsumerGroupCurrentMemberAssignmentRecord.Value.TopicPartitions> topics,

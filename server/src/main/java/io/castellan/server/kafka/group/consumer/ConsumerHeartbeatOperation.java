@@ -100,8 +100,9 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
   @Override
   public void respond(long nowMs, CoordinatorEffects responses) {
     ConsumerGroupMember member = tables.members.get(request.memberId());
-    // A later operation in the same write batch may have removed the member. Respond with an error
-    // in that case, because reconciling its assignment would add the member back.
+    // A later operation in the same write batch may have removed the member. In that case, respond
+    // with an error, because reconciling the member's assignment would add the member back to the
+    // group.
     if (rejection != null || member == null || hasLeftTemporarily()) {
       responses.respond(
           callback,

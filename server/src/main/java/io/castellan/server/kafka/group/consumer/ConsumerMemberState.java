@@ -8,7 +8,7 @@ enum ConsumerMemberState {
   UNREVOKED_PARTITIONS(1),
   /** The member is waiting for partitions that their previous owners have not yet revoked. */
   UNRELEASED_PARTITIONS(2),
-  /** A state written by a later release. The member must rejoin. */
+  /** An unrecognized state, written to the log by a newer release. The member must rejoin. */
   UNKNOWN(127);
 
   private final byte code;

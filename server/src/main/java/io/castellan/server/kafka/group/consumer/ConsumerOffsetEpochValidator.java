@@ -38,8 +38,8 @@ record ConsumerOffsetEpochValidator(
         classic || !committer.supportsEpochErrors()
             ? ErrorCode.ILLEGAL_GENERATION
             : ErrorCode.STALE_MEMBER_EPOCH;
-    // The epoch may have been bumped while the commit was in flight. Accept partitions that the
-    // member owned at that epoch and still owns.
+    // The member epoch may have been bumped while the commit was in flight. Accept a partition if
+    // the member owned it at the commit's epoch and still owns it.
     return partition ->
         committer.generation() < current.epoch()
                 && wasAssignedAt(current, partition, committer.generation())

@@ -38,7 +38,8 @@ final class ConsumerProtocolSerde {
   }
 
   /**
-   * Parses a message. An unknown version is read as the latest known one, which is a prefix of it.
+   * Parses a subscription or an assignment. A newer, unknown version is parsed as the latest known
+   * version, because new versions only append fields.
    */
   private static <T extends Record> @Nullable T read(Class<T> type, Bytes bytes) {
     ByteBuf in = bytes.asByteBuf();

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsumerTargetAssignmentUpdater {
   /**
-   * The upper bound of the default interval. Apache Kafka uses this interval for groups of any
-   * size.
+   * The default interval between target assignment computations grows with the group size, up to
+   * this limit. Apache Kafka uses this value for groups of any size.
    */
   private static final int MAX_DEFAULT_INTERVAL_MS = 1000;
 
@@ -54,8 +54,8 @@ final class ConsumerTargetAssignmentUpdater {
   }
 
   /**
-   * Forces the next update to recheck the topic metadata. Called after a failed log write was
-   * rolled back.
+   * Makes the next target assignment update recheck the topic metadata. Called after a failed log
+   * write was rolled back.
    */
   void onRollback() {
     lastImage = null;

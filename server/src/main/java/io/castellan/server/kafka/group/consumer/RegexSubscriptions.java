@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * seconds, so that new topics cause a single rebalance. Owned by its group.
  */
 final class RegexSubscriptions {
-  /** The minimum time between refreshes caused by metadata changes. */
+  /**
+   * The minimum time between two re-evaluations of the subscribed regular expressions that are
+   * triggered by metadata changes.
+   */
   private static final int METADATA_CHANGE_DELAY_MS = 10_000;
 
   /**
@@ -31,8 +34,8 @@ final class RegexSubscriptions {
   private static final int MAX_REGEXES = 200;
 
   /**
-   * The initial backoff for a regular expression that on its own used up the time limit for
-   * matching against topic names. The backoff doubles on each further timeout.
+   * How long to wait before retrying a subscribed regular expression that is too slow to match
+   * against all topic names within the time limit. The wait doubles after each further timeout.
    */
   private static final int INITIAL_BACKOFF_MS = 60_000;
 
@@ -42,12 +45,16 @@ final class RegexSubscriptions {
   private final String groupId;
   private boolean resolving;
 
-  /** The expressions of the last resolution request that have no result yet, in request order. */
+  /**
+   * The regular expressions that were last submitted for matching against topic names and have no
+   * result yet, in the order submitted.
+   */
   private final Set<String> unresolved = new LinkedHashSet<>();
 
   /**
-   * The expressions that are too slow to resolve, with their backoff. Other expressions are
-   * resolved without them.
+   * The regular expressions that timed out while being matched against topic names, each with its
+   * retry backoff. They are skipped during the backoff, so that they do not hold up the other
+   * expressions.
    */
   private final Map<String, Backoff> backoffs = new HashMap<>();
 
@@ -111,8 +118,8 @@ final class RegexSubscriptions {
     ClusterImage image = context.cluster().get();
     long sinceRefreshMs = nowMs - lastRefreshMs;
     if (!unresolved.isEmpty()) {
-      // Resolve the expressions left over from the last request first, or repeated full refreshes
-      // could starve them.
+      // First resolve the regular expressions that the previous attempt did not get to. If every
+      // attempt started over with all expressions, these might never be reached.
       resolve(List.copyOf(unresolved), isTopicAuthorized);
     } else if ((image != lastImage && sinceRefreshMs >= METADATA_CHANGE_DELAY_MS)
         || sinceRefreshMs >= context.options().regexRefreshMs()) {
@@ -148,9 +155,9 @@ final class RegexSubscriptions {
   }
 
   /**
-   * Records which regular expressions were resolved. If some remain, the time limit was reached
-   * while matching the first of them. That expression moves to the back of the queue or, if no
-   * expression was resolved at all, is retried only after a backoff.
+   * Records which regular expressions were resolved. If some are left, the first of them was being
+   * matched when the time limit expired, and it moves to the back of the queue. If that expression
+   * used up the whole time limit by itself, it is retried only after a backoff.
    */
   private void onResolved(Set<String> resolved, long nowMs) {
     unresolved.removeAll(resolved);
@@ -173,7 +180,10 @@ final class RegexSubscriptions {
     return resolving;
   }
 
-  /** Returns the operation that applies a result from {@link TopicRegexResolver}. */
+  /**
+   * Returns a group operation that stores the topics that {@link TopicRegexResolver} matched for
+   * each regular expression.
+   */
   GroupCoordinatorOperation resultOperation(Map<String, List<String>> topicsByRegex) {
     return new GroupCoordinatorOperation() {
       @Override

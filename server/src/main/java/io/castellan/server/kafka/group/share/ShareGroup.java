@@ -299,8 +299,8 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Returns true while a write is in flight or the group has share partition state, so that an
-   * empty group is kept until an admin deletes it.
+   * Returns true while a log write is in flight or the group has share partition state. This
+   * prevents automatic deletion, so an empty group with such state stays until an admin deletes it.
    */
   @Override
   public boolean hasPendingMembers() {
@@ -371,8 +371,9 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Returns the time at which the next request to the share coordinator is due. No request is due
-   * while a log write is in flight, because the timer is rescheduled when the write completes.
+   * Returns the time at which the next request to the share coordinator is due. Returns {@link
+   * Long#MAX_VALUE} while a log write is in flight; the timer is rescheduled when the write
+   * completes.
    */
   private long nextStateSyncMs() {
     return writeQueue.isIdle() ? stateSync.wakeAtMs() : Long.MAX_VALUE;

@@ -110,7 +110,7 @@ final class ShareGroupHeartbeatOperation implements GroupCoordinatorOperation {
             null,
             request.memberId(),
             after.epoch(),
-            // Shorten the interval while share partitions are being initialized.
+            // Shorten the heartbeat interval while share partitions are being initialized.
             group.isInitializing()
                 ? Math.min(FAST_INTERVAL_MS, heartbeatConfig.heartbeatIntervalMs())
                 : heartbeatConfig.heartbeatIntervalMs(),

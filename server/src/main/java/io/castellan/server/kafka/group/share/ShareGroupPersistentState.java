@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The persistent state of a share group. Owned by its group. */
 final class ShareGroupPersistentState {
-  /** The epoch of a group that has no subscriptions yet, as in Apache Kafka. */
+  /** The initial epoch of a new group, as in Apache Kafka. */
   static final GroupEpoch INITIAL_GROUP_EPOCH = new GroupEpoch(0, 0);
 
   static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(0, 0);

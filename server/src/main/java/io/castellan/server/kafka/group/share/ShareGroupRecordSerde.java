@@ -110,9 +110,9 @@ final class ShareGroupRecordSerde {
   }
 
   /**
-   * Serializes the record that tracks which partitions have share state. The record format has no
-   * partition list for topics that are being deleted, so their partitions are stored in the list of
-   * initializing topics, which Apache Kafka can also load.
+   * Serializes the record that tracks which partitions have share state. The record format lists
+   * topics being deleted without their partitions. Castellan therefore stores those partitions in
+   * the record's list of initializing topics, and Apache Kafka can still load the result.
    */
   static CoordinatorRecord statePartitionMetadata(
       String groupId, @Nullable ShareStatePartitionMetadata row) {

@@ -14,11 +14,12 @@ final class SharePartitionMetadataUpdateOperation implements GroupCoordinatorOpe
   private ErrorCode outcome = ErrorCode.NONE;
 
   /**
-   * Creates the operation.
+   * Creates an operation that updates a share group's partition metadata.
    *
-   * @param update applies the update and returns {@code NONE}, or returns the reason it was
+   * @param update applies the update and returns {@code NONE}, or an error code if the update is
    *     rejected
-   * @param callback receives that result once it is committed, or the write error
+   * @param callback receives the result of {@code update} once the log write is committed, or the
+   *     error if the write fails
    */
   SharePartitionMetadataUpdateOperation(
       ShareGroup group, Supplier<ErrorCode> update, Consumer<ErrorCode> callback) {

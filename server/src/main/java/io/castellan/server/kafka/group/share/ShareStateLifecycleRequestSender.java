@@ -27,13 +27,13 @@ final class ShareStateLifecycleRequestSender {
   private long nextAttemptMs;
 
   /**
-   * The state epoch of the pending initialization; 0 if there is none. Retries reuse this epoch.
-   * With a higher one, a delayed request would count as a new initialization and reset the progress
-   * that consumers have made in the meantime.
+   * The state epoch of the pending share partition initialization; 0 if there is none. Retries
+   * reuse this epoch. If a retry had a higher epoch and arrived late, the share coordinator would
+   * initialize the partition again and lose the consumers' progress.
    */
   private int initStateEpoch;
 
-  /** Whether the last deletion did not succeed for all partitions. */
+  /** Whether the last request to delete share partition state failed for at least one partition. */
   private boolean deleteFailed;
 
   ShareStateLifecycleRequestSender(ShareGroup group, ShareGroupStateClient stateClient) {
@@ -61,7 +61,8 @@ final class ShareStateLifecycleRequestSender {
       Map<TopicIdPartition, Long> offsets = new HashMap<>();
       for (TopicIdPartition partition :
           ShareStatePartitionMetadata.partitions(stateMetadata.initializing())) {
-        // Partitions added to an initialized topic start at offset 0.
+        // A partition added to a topic that the group already consumes starts at offset 0.
+        // Otherwise -1 selects the group's auto offset reset config.
         offsets.put(
             partition, stateMetadata.initialized().containsKey(partition.topicId()) ? 0L : -1L);
       }
@@ -104,8 +105,8 @@ final class ShareStateLifecycleRequestSender {
 
   private boolean onProgress(ShareStatePartitionMetadata after) {
     if (after.equals(stateMetadata())) {
-      // The result changed nothing, so the request to the share coordinator is sent again after the
-      // backoff.
+      // The share coordinator's response completed no pending initialization or deletion, so the
+      // request is sent again after the backoff.
       return false;
     }
     nextAttemptMs = 0;
@@ -121,8 +122,8 @@ final class ShareStateLifecycleRequestSender {
   }
 
   /**
-   * Completes the waiting group deletions whose outcome is known. Must be called with no write in
-   * flight.
+   * Responds to waiting requests to delete the group, once the deletion of its share partition
+   * state has succeeded or failed. Must be called with no log write in flight.
    */
   void checkPendingDeletions(long nowMs, CoordinatorEffects out) {
     if (pendingDeletions.isEmpty()) {

@@ -67,13 +67,13 @@ record ShareStatePartitionMetadata(
     return topic != null && topic.partitions.contains(partition);
   }
 
-  /** Returns a copy with more partitions initializing. */
+  /** Returns a copy in which the given partitions are also marked as being initialized. */
   ShareStatePartitionMetadata withInitializing(Uuid topicId, TopicPartitions additional) {
     return new ShareStatePartitionMetadata(
         with(initializing, topicId, additional), initialized, deleting);
   }
 
-  /** Returns a copy in which the partitions are initialized and no longer initializing. */
+  /** Returns a copy in which the given partitions are marked as initialized. */
   ShareStatePartitionMetadata with(Uuid topicId, TopicPartitions additional) {
     Map<Uuid, TopicPartitions> rest = without(initializing, topicId);
     TopicPartitions pending = initializing.get(topicId);
@@ -88,8 +88,8 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy in which a topic moves from initializing to initialized if all of its
-   * initializing partitions are in the given set.
+   * Returns a copy with the given partitions marked as initialized. A topic is updated only if the
+   * set includes all of its partitions that are being initialized.
    */
   ShareStatePartitionMetadata markInitialized(Set<TopicIdPartition> partitions) {
     ShareStatePartitionMetadata after = this;
@@ -109,8 +109,8 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy in which the matching initializing and initialized topics are marked for
-   * deletion.
+   * Returns a copy in which the topics that match the predicate are marked for deletion, whether
+   * they were initialized or still being initialized.
    */
   ShareStatePartitionMetadata withDeleting(Predicate<Uuid> topics) {
     ShareStatePartitionMetadata after = this;
@@ -130,8 +130,8 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy from which a topic that is being deleted is removed if all of its partitions are
-   * in the given set.
+   * Returns a copy that reflects the deletion of the given partitions' state. A topic is removed
+   * from the pending deletions only if the set includes all of its partitions.
    */
   ShareStatePartitionMetadata markDeleted(Set<TopicIdPartition> partitions) {
     Map<Uuid, TopicPartitions> remaining = new TreeMap<>(deleting);

@@ -41,8 +41,8 @@ final class ShareTargetAssignmentUpdater {
   }
 
   /**
-   * Forces the next update to recheck the topic metadata. Called after a failed log write was
-   * rolled back.
+   * Makes the next target assignment update recheck the topic metadata. Called after a failed log
+   * write was rolled back.
    */
   void onRollback() {
     lastImage = null;

@@ -101,7 +101,10 @@ final class SimpleShareAssignor {
     }
   }
 
-  /** Gives each member without partitions the subscribed partition that has the fewest members. */
+  /**
+   * Gives one partition to each member that has none. Among the member's subscribed partitions, it
+   * picks the one shared by the fewest members.
+   */
   private void assignIdleMembers(Map<Uuid, List<TopicIdPartition>> topics) {
     assignments.forEach(
         (memberId, assignment) -> {

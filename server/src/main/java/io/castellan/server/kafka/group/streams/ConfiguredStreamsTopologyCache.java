@@ -67,8 +67,9 @@ final class ConfiguredStreamsTopologyCache {
   }
 
   /**
-   * Hashes the names, ids and partition counts of the topology's topics. Apache Kafka uses a
-   * different hash; a coordinator that finds a foreign hash reassigns once, which moves no tasks.
+   * Hashes the names, ids and partition counts of the topology's topics. Apache Kafka computes a
+   * different hash. A group that moves between an Apache Kafka and a Castellan coordinator
+   * therefore gets one extra assignor run, which moves no tasks.
    */
   private static long hash(Topology topology, ClusterImage image) {
     Set<String> names = new TreeSet<>();

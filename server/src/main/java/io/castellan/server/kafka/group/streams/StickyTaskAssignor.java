@@ -133,7 +133,10 @@ final class StickyTaskAssignor {
 
   // ---- active tasks ----
 
-  /** The active task quota: an even share for every member, and one more for some. */
+  /**
+   * Limits the active tasks per member. Each member gets the task count divided by the member
+   * count, and the remaining tasks go one each to some of the members.
+   */
   private final class ActiveQuota {
     private final int minQuota;
     private int remainder;
@@ -182,8 +185,8 @@ final class StickyTaskAssignor {
   }
 
   /**
-   * Assigns the task to a member with local state, or to another thread of the same process, which
-   * shares its state directory.
+   * Assigns the task to a member that has local state for it, or else to another member of the same
+   * process, since they share a state directory. Returns whether the task was assigned.
    */
   private boolean assignToMemberWithState(TaskId task, ActiveQuota quota) {
     for (LocalState localState : localStatesOf(task)) {
@@ -219,8 +222,9 @@ final class StickyTaskAssignor {
   }
 
   /**
-   * Adds up to {@code maxCount} standby tasks on members whose local state for the task has at
-   * least the given progress. Returns the number added.
+   * Places up to {@code maxCount} standbys of the task on members that already have local state for
+   * it. Only state that has reached the given {@code progress} qualifies. Returns the number of
+   * standbys added.
    */
   private int addStandbysOnMembersWithState(TaskId task, int maxCount, long progress) {
     int count = 0;
@@ -243,9 +247,10 @@ final class StickyTaskAssignor {
   }
 
   /**
-   * Moves standbys to increase tag diversity and returns whether any moved. Each move adds a
-   * distinct tag value and {@link #balanceStandbys} never removes one, so the loop that alternates
-   * the two terminates.
+   * Moves standby tasks so that each task's hosts cover more distinct client tag values (such as
+   * zones), and returns whether any task moved. The loop that alternates this method with {@link
+   * #balanceStandbys} terminates, because each move here adds a distinct value and balancing never
+   * removes one.
    */
   private boolean spreadStandbysAcrossTags() {
     boolean moved = false;

@@ -31,7 +31,7 @@ final class StreamsAssignmentReconciler {
   private boolean hasUnreleasedTasks;
 
   /**
-   * Creates a reconciler that computes a member's next assignment once.
+   * Creates a single-use reconciler that computes a member's next assignment.
    *
    * @param target the member's target assignment
    * @param targetEpoch the epoch of the target assignment

@@ -29,8 +29,8 @@ final class StreamsEndpointToPartitionsBuilder {
   }
 
   /**
-   * Returns the entries of all members that have an endpoint, sorted by member id, with the
-   * requesting member last.
+   * Returns the interactive query endpoint and the partitions of each member that has an endpoint.
+   * The list is sorted by member id, except that the requesting member comes last.
    */
   List<EndpointToPartitions> build(String requesterId) {
     List<EndpointToPartitions> all = new ArrayList<>();

@@ -81,7 +81,10 @@ final class StreamsGroupAssignmentManager {
     }
   }
 
-  /** Returns the assignment configs in their stored form. */
+  /**
+   * Returns the configs that affect task assignment, as the key-value pairs stored in the group's
+   * log record.
+   */
   private static List<KeyValue> configs(StreamsGroupOptions options) {
     List<KeyValue> configs = new ArrayList<>();
     configs.add(
@@ -133,10 +136,14 @@ final class StreamsGroupAssignmentManager {
     transientState.clearOffsets(oldMemberId);
   }
 
-  /** Called by each operation of a batch whose write failed and was rolled back. */
+  /**
+   * Notifies the member timeouts and the assignment timer that a failed log write was rolled back.
+   * Called once per operation in that write.
+   */
   void onRollback() {
     timeouts.onRollback();
-    // The rollback may have undone a target assignment, so allow a new one at once.
+    // The rollback may have undone a target assignment, so let the next one be computed without
+    // waiting for the assignment interval.
     transientState.nextAssignmentMs = 0;
   }
 
@@ -167,8 +174,8 @@ final class StreamsGroupAssignmentManager {
     try {
       configuredTopology = topologyCache.get(topology);
     } catch (StreamsGroupException noLongerValid) {
-      // The cluster's topics have changed so that the topology is invalid. Each heartbeat response
-      // reports that error.
+      // The topology is no longer valid for the cluster's current topics. Skip the assignment; each
+      // heartbeat response reports the error.
       return;
     }
     List<String> tags = options().rackTags();

@@ -30,13 +30,13 @@ final class StreamsGroupRecordSerde {
 
   private StreamsGroupRecordSerde() {}
 
-  /** Builds a group-level record. */
+  /** Builds a log record whose key is just the group id. */
   static CoordinatorRecord ofGroup(short keyVersion, String groupId, @Nullable Record value) {
     return GroupRecordSerde.record(
         keyVersion, new StreamsGroupRecord.GroupKey(groupId), VALUE_VERSION, value);
   }
 
-  /** Builds a member-level record. */
+  /** Builds a log record whose key is the group id and a member id. */
   static CoordinatorRecord ofMember(
       short keyVersion, String groupId, String memberId, @Nullable Record value) {
     return GroupRecordSerde.record(

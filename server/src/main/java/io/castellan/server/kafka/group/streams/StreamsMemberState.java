@@ -4,11 +4,14 @@ package io.castellan.server.kafka.group.streams;
 public enum StreamsMemberState {
   /** The member is fully reconciled with the target assignment of its epoch. */
   STABLE(0),
-  /** The member must revoke tasks before it can advance. */
+  /** The member must revoke tasks before it can move to the next epoch. */
   UNREVOKED_TASKS(1),
   /** The member is waiting for tasks that their previous owners have not yet revoked. */
   UNRELEASED_TASKS(2),
-  /** A state written by a later release. The member must rejoin without tasks. */
+  /**
+   * An unrecognized state, written to the log by a newer release. The member must rejoin without
+   * tasks.
+   */
   UNKNOWN(127);
 
   private final byte code;

@@ -58,8 +58,8 @@ final class StreamsMemberValidator {
 
   /**
    * Validates a join request. An existing member may join again after it was fenced or its join
-   * response was lost. Such a member has already given up its tasks, and it keeps the assignment
-   * that the coordinator has for it (KAFKA-19233).
+   * response was lost. Such a member has stopped running its tasks, but the coordinator keeps its
+   * assignment (KAFKA-19233).
    */
   private ValidatedMember validateJoin(
       String memberId, @Nullable String instanceId, @Nullable String currentMemberId, int maxSize)

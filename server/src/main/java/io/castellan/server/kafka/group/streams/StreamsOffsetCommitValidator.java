@@ -33,8 +33,8 @@ final class StreamsOffsetCommitValidator {
     if (committer.generation() == assignment.epoch()) {
       return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
     }
-    // A producer that does not support STALE_MEMBER_EPOCH would treat it as fatal instead of
-    // aborting its transaction.
+    // Use ILLEGAL_GENERATION for a producer that does not know STALE_MEMBER_EPOCH. It would treat
+    // the unknown error as fatal instead of aborting its transaction.
     ErrorCode stale =
         committer.supportsEpochErrors()
             ? ErrorCode.STALE_MEMBER_EPOCH

@@ -108,8 +108,8 @@ final class StreamsPartitionCountCalculator {
         for (String sink : reader.repartitionSinkTopics()) {
           if (unresolved.remove(sink)) {
             setRequiredCount(sink, countOrZero(topic));
-            // Propagate this topic's partition count downstream before that of any topic with fewer
-            // partitions.
+            // Put the repartition topic at the front of the queue, so that larger partition counts
+            // propagate downstream before smaller ones.
             reached.addFirst(sink);
           }
         }

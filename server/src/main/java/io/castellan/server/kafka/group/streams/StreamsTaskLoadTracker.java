@@ -35,7 +35,9 @@ final class StreamsTaskLoadTracker {
     }
   }
 
-  /** One running instance of the application. */
+  /**
+   * One running instance of the Kafka Streams application, whose stream threads are group members.
+   */
   static final class StreamsProcess {
     private final String id;
     private final List<String> tags;
@@ -196,8 +198,8 @@ final class StreamsTaskLoadTracker {
   }
 
   /**
-   * Counts the client tags, such as the zone, for which this process has a value that no other
-   * process hosting the task has.
+   * Counts the client tags (such as the zone) in which this process differs from every other
+   * process that hosts the task.
    *
    * @param replaced the process that would give up the task, and is therefore left out of the
    *     comparison

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * group size.
  */
 final class StreamsTaskOwnerIndex {
-  /** A member that holds a task in some role. */
+  /** A member that holds a task, and whether it holds it as an active, standby or warm-up task. */
   record Owner(String memberId, StreamsTaskRole role) {}
 
   private final Function<String, @Nullable String> processes;

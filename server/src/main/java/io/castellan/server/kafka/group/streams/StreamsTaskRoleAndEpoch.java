@@ -7,7 +7,7 @@ package io.castellan.server.kafka.group.streams;
  *     epoch; 0 for other roles
  */
 public record StreamsTaskRoleAndEpoch(StreamsTaskRole role, int epoch) {
-  /** Returns the entry for a standby or warm-up task. */
+  /** Returns an instance for a standby or warm-up task, which has no assignment epoch. */
   static StreamsTaskRoleAndEpoch nonActive(StreamsTaskRole role) {
     return new StreamsTaskRoleAndEpoch(role, 0);
   }

@@ -160,7 +160,9 @@ final class StreamsTopologyResolver {
             topic.name(), topic.partitionCount(), existingCount));
   }
 
-  /** Lists the first few topics and the number of remaining ones. */
+  /**
+   * Formats topic names for a status message: the first few names, followed by a count of the rest.
+   */
   private static String summarize(Collection<String> topics) {
     String listed = topics.stream().limit(MAX_LISTED_TOPICS).collect(Collectors.joining(", "));
     return topics.size() <= MAX_LISTED_TOPICS

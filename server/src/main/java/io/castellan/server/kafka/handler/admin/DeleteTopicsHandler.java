@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles DeleteTopics: deletes topics and waits, up to the request timeout, until their names can
- * be reused. Apache Kafka responds as soon as clients no longer see the topic, when re-creating it
- * can still fail. If a replica's broker is down, Castellan also responds that early, and the
- * deletion completes when that broker returns.
+ * be reused. Apache Kafka responds earlier, as soon as the topic disappears from the metadata, so
+ * re-creating the topic right away can fail. If a replica's broker is down, Castellan responds at
+ * that earlier point too, and the deletion completes when the broker returns.
  *
  * <p>Versions 0 to 6. Version 3 returns {@code TOPIC_DELETION_DISABLED} instead of {@code
  * INVALID_REQUEST}. Version 6 adds topic IDs.

@@ -131,7 +131,7 @@ public final class UpdateFeaturesHandler
       return e.error();
     }
     if (ClusterFeatures.FIXED_LEVELS.containsKey(change.feature())) {
-      // A built-in feature has a fixed level, so there is nothing to store.
+      // This feature's level is fixed in Castellan, so the update has nothing to store.
       return new KafkaAdminApiError(ErrorCode.NONE, null);
     }
     if (change.level() < 1) {

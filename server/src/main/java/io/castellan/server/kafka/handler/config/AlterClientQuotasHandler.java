@@ -83,8 +83,8 @@ public final class AlterClientQuotasHandler
   }
 
   /**
-   * Merges the entries of each entity, keeping the order of operations, because concurrent writes
-   * to one entity would conflict.
+   * Merges the request entries that name the same quota entity, keeping the order of their
+   * operations. Separate entries would cause conflicting concurrent writes to the entity's znode.
    */
   private static List<Request.EntryData> mergeByEntity(List<Request.EntryData> entries) {
     Map<String, Request.EntryData> byEntity = new LinkedHashMap<>();

@@ -116,7 +116,8 @@ final class AlterConfigsProcessor {
       throws InvalidAdminRequestException {
     Map<String, String> before = TopicConfigValidator.mutableCopy(stored);
     if (target.format == StorageFormat.ENCRYPTED) {
-      // A password that cannot be decrypted keeps its stored value.
+      // Decrypt the stored passwords. A password that cannot be decrypted is left in its encrypted
+      // form.
       before.putAll(passwords.decode(stored, unreadable -> {}));
     }
     Map<String, String> after = change.apply(TopicConfigValidator.mutableCopy(before));
@@ -231,8 +232,8 @@ final class AlterConfigsProcessor {
   }
 
   /**
-   * Returns the broker's config with one of its dynamic sources replaced: the per-broker config, or
-   * the cluster-wide default config if {@code name} is empty.
+   * Returns the broker's config as it would be with a new dynamic config. The new config replaces
+   * the cluster-wide defaults if {@code name} is empty, and the per-broker config otherwise.
    */
   private static BrokerConfigLayers withLayer(
       BrokerConfigLayers current, String name, Map<String, String> layer) {

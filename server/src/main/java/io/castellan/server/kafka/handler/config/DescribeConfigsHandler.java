@@ -38,8 +38,8 @@ import java.util.Set;
 public final class DescribeConfigsHandler
     implements KafkaApiHandler<DescribeConfigs.Request, DescribeConfigs.Response> {
   /**
-   * Maximum number of descriptions that one request caches for reuse by resources with the same
-   * config.
+   * The maximum number of config descriptions cached during one DescribeConfigs request. Resources
+   * with identical configs share a cached description.
    */
   private static final int MAX_CACHED = 256;
 

@@ -54,7 +54,10 @@ public final class GetTelemetrySubscriptionsHandler
             success ? List.copyOf(subscription.metrics()) : List.of()));
   }
 
-  /** Returns the client attributes that subscriptions match on. */
+  /**
+   * Returns the client's attributes that are compared with the match rules of client metrics
+   * subscriptions.
+   */
   static Map<String, String> matchAttributes(RequestContext context, Uuid id) {
     return Map.of(
         "client_instance_id",

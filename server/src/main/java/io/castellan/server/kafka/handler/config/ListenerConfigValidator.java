@@ -7,7 +7,8 @@ import io.castellan.server.config.ListenerSettings;
 @FunctionalInterface
 public interface ListenerConfigValidator {
   /**
-   * Opens and closes the key stores and ports of the config. May block on file I/O and DNS.
+   * Validates a listener config by opening its key stores and ports and closing them again. May
+   * block on file I/O and DNS.
    *
    * @throws ConfigException if one cannot be opened; the message says which
    */

@@ -18,8 +18,9 @@ import java.util.concurrent.CompletableFuture;
  */
 final class BrokerMetadataReadinessTracker {
   /**
-   * Maximum wait for topics that exist in ZooKeeper but that the controller does not report, which
-   * can happen when all their replicas are down.
+   * How long a starting broker waits for the controller to send metadata for a topic that exists in
+   * ZooKeeper. The controller may never send it, for example if all of the topic's replicas are
+   * down.
    */
   private static final int MAX_WAIT_MS = 5000;
 

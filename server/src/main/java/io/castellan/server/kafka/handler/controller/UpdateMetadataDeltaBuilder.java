@@ -128,7 +128,8 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
               state.replicas(),
               state.isr(),
               state.zkVersion(),
-              // An offline replica on a live broker is in a failed log directory.
+              // Keep only the offline replicas whose broker is live, because those are the ones in
+              // a failed log directory.
               state.offlineReplicas().isEmpty()
                   ? List.of()
                   : state.offlineReplicas().stream().filter(liveBrokers::contains).toList()));
@@ -136,8 +137,8 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
   }
 
   /**
-   * Returns the previous state of the topic, or null if that was a different topic with the same
-   * name.
+   * Returns the topic's previous metadata, or null if the topic ID shows that the topic has since
+   * been deleted and recreated.
    */
   private static @Nullable TopicImage sameTopic(@Nullable TopicImage before, Uuid id) {
     return before == null || id.isZero() || before.id().isZero() || before.id().equals(id)

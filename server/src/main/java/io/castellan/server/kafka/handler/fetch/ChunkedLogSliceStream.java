@@ -24,8 +24,8 @@ final class ChunkedLogSliceStream implements RecordsPayload, RecordsStream, Stre
   private static final Logger log = LoggerFactory.getLogger(ChunkedLogSliceStream.class);
 
   /**
-   * The chunk size for rate-limited sending of old data: roughly what sendfile transfers in the
-   * time that it takes to serve a small fetch.
+   * The chunk size for rate-limited responses with old data. Sending one chunk with sendfile takes
+   * about as long as serving one small fetch.
    */
   private static final int PACED_CHUNK_BYTES = 128 * 1024;
 

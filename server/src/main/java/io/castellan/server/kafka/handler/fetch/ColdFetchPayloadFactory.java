@@ -11,21 +11,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The slices of one fetch response that were read from disk rather than the page cache. Owned by
- * the lane that reads them.
+ * Creates the payloads of a fetch response whose records were read from disk rather than the page
+ * cache. Owned by the lane that reads them.
  *
- * <p>When no caught-up consumers compete, throughput matters. A client sends its next fetch only
- * after processing a response, so disk, network and client would otherwise work one after another;
- * the next range is therefore read ahead while this response is in flight. When caught-up consumers
- * share the event loop, their latency matters: the data is paced by {@link ColdFetchScheduler} and
- * nothing is read ahead, because the extra CPU time would get a process with a CPU quota throttled.
+ * <p>If no caught-up consumers share the event loop, throughput comes first. The next range of the
+ * log is read ahead while this response is in flight, so that the disk is not idle while the client
+ * processes the response.
+ *
+ * <p>Otherwise the latency of the caught-up consumers comes first, and {@link ColdFetchScheduler}
+ * rate-limits the response. Nothing is read ahead then, because under a CPU quota the extra CPU
+ * time would get the whole process throttled.
  */
 final class ColdFetchPayloadFactory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ColdFetchPayloadFactory.class);
 
   /**
-   * Reads up to this size are sent at once instead of in rate-limited chunks, because sending them
-   * is faster than waiting for the scheduler.
+   * A response slice up to this size is sent at once instead of in rate-limited chunks, because
+   * sending it takes less time than waiting for the scheduler.
    */
   private static final int MIN_PACED_BYTES = 16 * 1024;
 
@@ -39,11 +41,12 @@ final class ColdFetchPayloadFactory implements AutoCloseable {
   }
 
   /**
-   * Decides whether to rate-limit the response or to read ahead, depending on whether caught-up
-   * consumers share the event loop. Must be called on that loop.
+   * Creates a factory for a fetch that reads old data from disk. If caught-up consumers share the
+   * event loop, the response is rate-limited to protect their latency; otherwise the log is read
+   * ahead. Must be called on that event loop.
    *
-   * @param forFollower whether the fetch is from a follower, which is never rate-limited here:
-   *     durability and waiting producers depend on it, and it has its own throttle
+   * @param forFollower whether the fetch is from a follower. Followers are never rate-limited here,
+   *     because producers wait for replication and the replication quota already applies.
    */
   static ColdFetchPayloadFactory create(ColdFetchScheduler scheduler, boolean forFollower) {
     boolean paced = scheduler.isThrottling();

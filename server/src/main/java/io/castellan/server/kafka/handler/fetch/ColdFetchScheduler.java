@@ -28,9 +28,9 @@ public final class ColdFetchScheduler implements Executor {
   static final long TAIL_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The cap on both the positive and the negative balance of the token bucket of sending time. The
-   * positive cap limits the burst of chunks after the event loop runs late. The negative cap keeps
-   * a thread pause during a send from delaying the following chunks for long.
+   * The maximum credit, and the maximum debt, of the token bucket that meters sending time.
+   * Limiting the credit prevents a burst of chunks after the event loop was late. Limiting the debt
+   * keeps a thread pause during one send from delaying later chunks for long.
    */
   static final long MAX_CREDIT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -63,8 +63,8 @@ public final class ColdFetchScheduler implements Executor {
   }
 
   /**
-   * Returns true if a caught-up consumer is active on this event loop. Otherwise a fetch of old
-   * data may send its whole response at once.
+   * Returns whether fetches of old data must be rate-limited, because a caught-up consumer is
+   * active on this event loop. If not, such a fetch may send its whole response at once.
    */
   public boolean isThrottling() {
     return percent < 100 && clock.nanoTime() - lastTailReadNanos < TAIL_READER_TIMEOUT_NANOS;

@@ -147,8 +147,8 @@ final class DelayedFetch {
   }
 
   /**
-   * Continues on a reader lane, so that a consumer reading old data does not block the other
-   * connections of its event loop.
+   * Continues the fetch on a lane for disk reads, so that a consumer reading old data does not
+   * block the other connections of its event loop.
    */
   private void continueOffEventLoop(FetchReadAttempt attempt, ColdFetchPayloadFactory backfill) {
     try (backfill) {

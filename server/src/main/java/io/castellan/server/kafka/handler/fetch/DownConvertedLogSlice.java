@@ -137,8 +137,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   }
 
   /**
-   * Returns true if the log slice has another batch after the first converted chunk. Otherwise that
-   * chunk is all that the partition returns.
+   * Returns true if the log slice has another batch after the first down-converted chunk. If not,
+   * that chunk is the partition's whole response.
    */
   private static boolean hasMore(LogSliceBatchReader entries) {
     try {
@@ -151,8 +151,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   }
 
   /**
-   * Converts entries into a buffer until it holds a full chunk or the next entry would exceed
-   * {@code limit}. The first entry is always included, whatever its size.
+   * Down-converts record batches into the buffer. Stops when the buffer holds a full chunk or the
+   * next batch would exceed {@code limit}. The first batch is always included, whatever its size.
    *
    * @return the error that stopped the conversion, or {@code NONE}
    */
@@ -200,8 +200,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   public Object transfer(int frameBytes) {
     ByteBuf first = firstChunk;
     if (first == null || first.readableBytes() < size || size > CHUNK_BYTES) {
-      // Send the records as a stream of chunks, so that a large first chunk counts against the
-      // down-conversion memory budget until it is sent.
+      // Stream the records unless they fit in one small, already converted chunk. While a stream
+      // holds its first chunk, that chunk counts against the down-conversion memory budget.
       return this;
     }
     clearFirstChunk();
@@ -240,8 +240,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     try {
       if (!finished) {
         convert(new LogSliceBatchReader(slice, position), chunk, remaining);
-        // The first converted message may exceed the size announced in the response, and is then
-        // truncated.
+        // The records' size in the response is fixed before down-conversion. Truncate the first
+        // converted message if it alone exceeds that size.
         chunk.writerIndex(Math.min(chunk.writerIndex(), remaining));
       }
       if (!chunk.isReadable()) {
@@ -257,7 +257,10 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     return chunk;
   }
 
-  /** Pads the response with a partial entry, as Apache Kafka does. */
+  /**
+   * Fills the rest of the announced response size with an incomplete message, which clients ignore.
+   * Apache Kafka pads responses the same way.
+   */
   private void pad(ByteBuf chunk, int remaining) {
     if (!paddingStarted) {
       paddingStarted = true;

@@ -7,13 +7,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that one Fetch request reads, and its link to the fetch session that filters the
- * response. Owned by the request.
+ * The partitions that one Fetch request reads, and the request's fetch session, if any. The session
+ * determines which partitions the response includes. Owned by the request.
  */
 public final class FetchContext {
 
   /**
-   * The session's part of a Fetch response.
+   * The parts of a Fetch response that the fetch session determines.
    *
    * @param error {@code NONE}, or a top-level error that replaces all partition data
    * @param sessionId the id of the session, or 0 if there is none
@@ -102,8 +102,9 @@ public final class FetchContext {
   }
 
   /**
-   * Parks partitions on which the follower is caught up: this and later requests of the fetch
-   * session skip them until {@link FetchRequestPartition#wake} is called or a timeout expires.
+   * Marks partitions on which the follower is caught up as idle ("parks" them). This and later
+   * requests of the fetch session skip them until {@link FetchRequestPartition#wake} is called or a
+   * timeout expires.
    *
    * @return false if nothing was parked, because there is no session or a newer request has taken
    *     it over

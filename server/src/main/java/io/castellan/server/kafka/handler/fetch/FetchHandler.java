@@ -141,7 +141,9 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
         limits.backfillPercent());
   }
 
-  /** Returns a response without partitions, with at most a session-level error. */
+  /**
+   * Returns a Fetch response with no partitions and the given top-level error, which may be NONE.
+   */
   static Fetch.Response errorResponse(ErrorCode error, int sessionId) {
     return new Fetch.Response(0, error.code(), sessionId, List.of(), List.of());
   }

@@ -37,7 +37,10 @@ import org.slf4j.LoggerFactory;
  * budget depends on those before it. {@link #readDeferred} performs the deferred reads.
  */
 final class FetchReadAttempt {
-  /** A deferred read and the index of its result. */
+  /**
+   * A partition read that was postponed because it may block on disk, and the index of its entry in
+   * the fetch results.
+   */
   private record DeferredRead(
       int index, String topic, FetchRequestPartition target, LogView view) {}
 
@@ -65,8 +68,8 @@ final class FetchReadAttempt {
   private final int minBytes;
 
   /**
-   * The bytes that are available but not returned because of the per-partition size limit. They
-   * count towards the fetch's minBytes, and counting stops once that is reached.
+   * The number of bytes that are available but not returned because of the per-partition size
+   * limit. They count towards the fetch's minBytes, and are counted only until minBytes is reached.
    */
   private long bytesBeyondLimit;
 
@@ -74,8 +77,8 @@ final class FetchReadAttempt {
   private boolean readRecentData;
 
   /**
-   * Whether some records were read from an older segment, so that more are already available in a
-   * later segment.
+   * Whether some records were read from a segment other than the last one, which means that more
+   * records are already available.
    */
   private boolean inOlderSegment;
 
@@ -148,8 +151,8 @@ final class FetchReadAttempt {
       return PartitionFetchResult.redirected(topic, target, partition.view(), preferredReplica);
     }
     boolean readsToLogEnd = isolation == FetchIsolation.LOG_END;
-    // Read the partition's byte counter before taking the log snapshot, so that DelayedFetchTrigger
-    // cannot miss an append between the two.
+    // Read the partition's count of appended bytes before taking the log snapshot. In the opposite
+    // order, DelayedFetchTrigger could miss an append that happens between the two steps.
     long bytesBefore = readsToLogEnd ? partition.appendedBytes() : partition.readableBytes();
     LogView view = partition.view();
     if (requested.lastFetchedEpoch() >= 0) {
@@ -164,8 +167,8 @@ final class FetchReadAttempt {
     }
     if (replica != null && replica.isThrottled(partition, role)) {
       replica.recordProgress(partition, role.leaderEpoch(), requested);
-      // Appends to a throttled partition must not wake the delayed fetch, because only the passage
-      // of time lifts the throttle.
+      // Do not watch a throttled partition for appends. New records must not wake the delayed
+      // fetch, because the throttle lifts only with time.
       return PartitionFetchResult.of(topic, target, view, null, 0, null);
     }
     DelayedFetchTrigger.Watch watch =
@@ -239,8 +242,9 @@ final class FetchReadAttempt {
       String topic, FetchRequestPartition target, LogView view, boolean mayBlock) {
     Fetch.Request.Partition requested = target.request();
     int maxBytes = Math.min(Math.max(requested.partitionMaxBytes(), 0), remainingBytes);
-    // Before version 3 every partition returns data; an oversized first message is truncated when
-    // it is sent.
+    // Before Fetch v3, read the first batch of every partition even if it exceeds the size limit;
+    // it is truncated when sent. Later versions read an oversized batch only for the first
+    // partition with data.
     boolean wholeFirstBatch = context.version() < 3 ? maxBytes > 0 : bytes == 0;
     LogSegmentSlice slice = null;
     try {
@@ -281,9 +285,9 @@ final class FetchReadAttempt {
   }
 
   /**
-   * Returns the number of available bytes that the partition's size limit cut off. They count
-   * towards the fetch's minBytes, because waiting cannot make this partition's part of the response
-   * larger.
+   * Returns the number of bytes that were available but not read because of the partition's max
+   * bytes. They count towards the fetch's minBytes, because waiting longer cannot add data for this
+   * partition.
    */
   private int countBytesBeyondLimit(
       LogView view, long offset, LogSegmentSlice slice, boolean mayBlock) {
@@ -335,7 +339,10 @@ final class FetchReadAttempt {
     }
   }
 
-  /** Returns whether all results can be sent without blocking on disk. */
+  /**
+   * Returns whether all fetched records are in the page cache, so that sending them will not block
+   * on disk.
+   */
   boolean isInPageCache() {
     for (PartitionFetchResult result : results) {
       // Use a plain loop instead of a stream, because this runs on the event loop for every fetch.
@@ -361,15 +368,15 @@ final class FetchReadAttempt {
     return readRecentData;
   }
 
-  /** Returns whether the fetch must complete immediately, regardless of its size. */
+  /** Returns whether the fetch must complete immediately, even if it has fewer than minBytes. */
   boolean mustRespond() {
     return mustRespond;
   }
 
   /**
-   * Returns whether the fetch can complete without waiting for more records: it has reached
-   * minBytes, or it read from an older segment. One read never spans segments, so, as in Apache
-   * Kafka, older segments are returned one at a time, however small they are.
+   * Returns whether the fetch can complete without waiting for more records. It can if it has
+   * reached minBytes, or if it read from a segment other than the last one. A read never spans
+   * segments, so, as in Apache Kafka, even a small older segment is returned on its own.
    */
   boolean hasEnoughBytes() {
     return missingBytes() <= 0 || inOlderSegment;
@@ -386,9 +393,9 @@ final class FetchReadAttempt {
   }
 
   /**
-   * Returns the partitions to watch while the fetch is delayed. A partition that a follower has
-   * fully replicated, and whose high watermark it knows, is parked instead, so that later fetches
-   * skip it.
+   * Returns the partitions to watch for new records while the fetch is delayed. A partition is left
+   * out if the follower has all its records and knows its high watermark. Such a partition is
+   * marked as idle in the fetch session, so that later fetches skip it.
    */
   List<DelayedFetchTrigger.Watch> watches() {
     if (caughtUp.isEmpty()) {
@@ -457,7 +464,7 @@ final class FetchReadAttempt {
       return FetchHandler.errorResponse(outcome.error(), outcome.sessionId());
     }
     // This response gives the follower the latest offsets of the partitions on which it is caught
-    // up, so its later fetches can skip them until they change.
+    // up. Mark those partitions as idle, so that later fetches skip them until they change.
     park(caughtUp);
     return new Fetch.Response(
         0,
@@ -478,7 +485,8 @@ final class FetchReadAttempt {
     List<Fetch.Response.PartitionData> topicPartitions = List.of();
     for (int i = 0; i < partitionResponses.size(); i++) {
       if (!outcome.included().get(i)) {
-        // A partition that is left out of the response holds no records.
+        // The incremental response omits this partition. It has no records to send, so release its
+        // read result.
         results.get(i).release();
         continue;
       }

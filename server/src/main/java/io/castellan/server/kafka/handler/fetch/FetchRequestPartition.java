@@ -6,8 +6,9 @@ import io.castellan.kafka.protocol.message.Fetch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition of a Fetch: the client's request and, within a session, the offsets last sent to
- * the client. Owned by the request, or by the thread that has claimed the session.
+ * One partition of a Fetch request: its fetch parameters and, within a fetch session, the offsets
+ * last sent to the client. Owned by the request, or by the thread that has exclusive access to the
+ * session.
  */
 public final class FetchRequestPartition {
   private static final long NOT_SENT = -1;
@@ -19,12 +20,15 @@ public final class FetchRequestPartition {
   private long logStartOffset = NOT_SENT;
 
   /**
-   * The fetch session's queue of idle partitions that have changed and must be read again; null if
-   * the partition is not in a session.
+   * The fetch session's queue to which this partition is added when it changes after being idle, so
+   * that it is read again; null if the partition is not in a session.
    */
   private volatile @Nullable FetchSessionReadyPartitions wakeups;
 
-  /** The session's last fetch time when this partition was removed from it. */
+  /**
+   * The time of the fetch session's last request before this partition was removed from the
+   * session.
+   */
   private volatile long lastFetchBeforeRemovalMs = Long.MIN_VALUE;
 
   FetchRequestPartition(String topic, Uuid topicId, Fetch.Request.Partition request) {
@@ -76,8 +80,8 @@ public final class FetchRequestPartition {
   }
 
   /**
-   * Returns the monotonic time of the last fetch in the session while this partition was part of
-   * it.
+   * Returns the monotonic time of the fetch session's latest request, or of its last request before
+   * this partition was removed from the session.
    */
   public long lastFetchMs() {
     FetchSessionReadyPartitions sessionWakeups = wakeups;
@@ -93,7 +97,8 @@ public final class FetchRequestPartition {
 
   /** Remembers the offsets sent to the client in a response. */
   void recordSent(Fetch.Response.PartitionData response) {
-    // After an error, the offsets are sent again with the first successful response.
+    // After an error, forget the high watermark that was sent, so that the next successful response
+    // includes this partition's offsets again.
     boolean failed = response.errorCode() != ErrorCode.NONE.code() || diverges(response);
     highWatermark = failed ? NOT_SENT : response.highWatermark();
     logStartOffset = response.logStartOffset();

@@ -32,7 +32,7 @@ public final class FetchSessionCache {
   /** The epoch of a full fetch request that does not want a session. */
   static final int FINAL_EPOCH = -1;
 
-  /** The age, or idle time, after which a session may be evicted. */
+  /** A fetch session may be evicted once it has existed, or has been idle, for this long. */
   static final long MIN_EVICTION_AGE_MS = 120_000;
 
   /** Limit on the total partitions in all sessions. Each costs about 250 bytes of heap. */
@@ -150,8 +150,8 @@ public final class FetchSessionCache {
   }
 
   /**
-   * Removes duplicate partitions as Apache Kafka does: the last entry wins and takes the position
-   * of the first.
+   * Removes duplicate partitions from a fetch request as Apache Kafka does: a partition keeps the
+   * list position of its first entry and the values of its last entry.
    */
   private static List<FetchRequestPartition> deduplicate(List<FetchRequestPartition> partitions) {
     Map<FetchSession.Key, FetchRequestPartition> last = new LinkedHashMap<>(2 * partitions.size());
@@ -177,8 +177,8 @@ public final class FetchSessionCache {
       return NO_SESSION;
     }
     if (!creating.compareAndSet(false, true)) {
-      // Another thread is creating a session. The client will ask for a session again in its next
-      // request.
+      // Another thread is creating a fetch session, so serve this request without one. The client
+      // will ask for a session again in its next request.
       return NO_SESSION;
     }
     try {
@@ -196,8 +196,8 @@ public final class FetchSessionCache {
   }
 
   /**
-   * Returns true if a topic name is longer than the legal maximum and would exceed the
-   * per-partition memory estimate.
+   * Returns true if the request has a topic name longer than the legal maximum. Caching such a name
+   * would exceed the memory budgeted per session partition.
    */
   private static boolean hasOversizedTopicName(Fetch.Request request) {
     for (Fetch.Request.Topic topic : request.topics()) {

@@ -40,7 +40,10 @@ final class FetchSessionReadyPartitions {
     }
   }
 
-  /** Registers a one-shot listener that runs when a queued partition has new records. */
+  /**
+   * Registers a one-shot listener that runs when an idle partition of the fetch session gets new
+   * records.
+   */
   void listen(Runnable onRecords) {
     listener.set(onRecords);
     if (recordsAvailable) {

@@ -18,9 +18,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Represents the follower that sent a Fetch request. Its fetch offset acknowledges all earlier
- * records. That progress is reported to the partitions once per request, however many read attempts
- * the fetch takes.
+ * Reports a follower's fetch offsets, which acknowledge all earlier records, to the partitions in
+ * its Fetch request. The offsets are reported once per request, even if the request reads the logs
+ * several times.
  */
 final class FollowerFetchProgressReporter {
   private record Progress(HostedPartitionHandle partition, FollowerFetchInfo fetch) {}
@@ -48,7 +48,7 @@ final class FollowerFetchProgressReporter {
     Fetch.Request.ReplicaState state = request.replicaState();
     if (state.replicaId() >= 0) {
       return new FollowerFetchProgressReporter(
-          // The replica state field exists since version 15.
+          // Since Fetch v15, a follower sends its broker id and epoch in the ReplicaState field.
           state.replicaId(), state.replicaEpoch(), throttle);
     }
     return request.replicaId() >= 0
@@ -61,8 +61,9 @@ final class FollowerFetchProgressReporter {
   }
 
   /**
-   * Returns the error for a broker that is not a replica of the partition. If it sent a matching
-   * leader epoch, it may know of a reassignment that has not reached this broker yet.
+   * Returns the error for a fetch from a broker that is not a replica of the partition. If the
+   * fetch has the current leader epoch, the error is UNKNOWN_LEADER_EPOCH, because the sender may
+   * have been added by a reassignment that this leader has not seen yet.
    */
   ErrorCode notReplicaError(Fetch.Request.Partition requested) {
     return requested.currentLeaderEpoch() >= 0
@@ -81,8 +82,8 @@ final class FollowerFetchProgressReporter {
   }
 
   /**
-   * A partition that the follower has fully replicated and that is fully committed, so no producer
-   * waits for its next fetch.
+   * A partition on which the follower's fetch offset and the high watermark have both reached the
+   * log end offset. No producer is waiting for the follower to fetch it again.
    *
    * @param watch lets a delayed fetch wait for new records if the fetch session cannot skip the
    *     partition as idle

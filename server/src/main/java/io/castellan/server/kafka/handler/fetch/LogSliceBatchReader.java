@@ -52,8 +52,8 @@ final class LogSliceBatchReader {
   }
 
   /**
-   * Returns the size of the partial entry at the end of the window, or 0 if its length field is not
-   * in the window.
+   * Returns the full size of the record batch that is cut off at the end of the read buffer, or 0
+   * if the buffer ends before the batch's length field.
    */
   private int entryBytes() {
     int position = records.position();

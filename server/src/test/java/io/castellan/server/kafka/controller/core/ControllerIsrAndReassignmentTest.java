@@ -71,7 +71,7 @@ final class ControllerIsrAndReassignmentTest {
    * epoch.
    */
   @Test
-  void returnsNotControllerForIsrChangeWhileTopicIdIsPending() {
+  void alterPartitionGetsNotControllerUntilNewTopicIdIsStored() {
     controller.start(
         brokers(1, 2),
         List.of(
@@ -140,7 +140,7 @@ final class ControllerIsrAndReassignmentTest {
    * again after a rejection.
    */
   @Test
-  void bumpsLeaderEpochWhenRejectingIsrChangeFromLegacyLeader() {
+  void bumpsLeaderEpochWhenRejectingIsrChangeFromOlderApacheKafkaLeader() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     controller.onControlledShutdown(2);
     IsrChangeRequest request =
@@ -155,7 +155,7 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   @Test
-  void resendsStateWhenControlledShutdownIsCancelled() {
+  void resendsLeaderAndIsrToBrokerThatCancelsControlledShutdown() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1, 2));
     controller.onControlledShutdown(1);
     controller.onStateWritten(T0, 13);
@@ -324,8 +324,8 @@ final class ControllerIsrAndReassignmentTest {
     controller.onReassignmentZnode(Map.of(T0, List.of(3, 2)));
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
-    // The cancellation removes broker 3, so the leader and ISR must not change until the assignment
-    // is written.
+    // Cancelling the reassignment removes broker 3 from the replicas. The controller holds back
+    // leader and ISR changes until that new assignment is written to ZooKeeper.
     controller.onReassignment(T0, null);
     assertTrue(controller.onBrokersChanged(brokers(2, 3)).writes().isEmpty());
     assertNull(requestIsrChange(1, 6, 13, 1));
@@ -370,7 +370,10 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(controller.validateReassignment(T0, List.of(3)));
   }
 
-  /** The target broker fails while the state that adds it to the ISR is being written. */
+  /**
+   * The reassignment's target broker fails while the controller is writing the partition state that
+   * adds this broker to the ISR.
+   */
   @Test
   void keepsOldReplicasWhenTargetBrokerFailsWhileJoiningIsr() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
@@ -387,7 +390,10 @@ final class ControllerIsrAndReassignmentTest {
     assertEquals(List.of(), lastOutput.writes());
   }
 
-  /** The target broker fails while the state that makes it the only ISR member is being written. */
+  /**
+   * The reassignment's target broker fails while the controller is writing the partition state that
+   * makes this broker the only ISR member.
+   */
   @Test
   void keepsOldReplicasUntilFailedTargetBrokerReturns() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
@@ -453,7 +459,8 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   /**
-   * A leader that writes its ISR directly (before KIP-497) does not wait for a pending assignment.
+   * Before KIP-497, a leader writes the ISR to ZooKeeper itself, so it can change the ISR while the
+   * controller is still writing a new replica assignment.
    */
   @Test
   void doesNotDeleteReplicaThatBecameTheOnlyIsrMember() {
@@ -484,7 +491,7 @@ final class ControllerIsrAndReassignmentTest {
    * dropped the first reassignment, the next controller would not know about it.
    */
   @Test
-  void secondAssignmentWritePreservesFirstReassignment() {
+  void reassigningSecondPartitionKeepsFirstReassignmentInTopicZnode() {
     Assignment onBroker1 = Assignment.of(List.of(1));
     TopicPartition second = new TopicPartition("t", 1);
     controller.start(
@@ -549,8 +556,8 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   /**
-   * If an ISR member with an empty disk were marked as new, it would create an empty log and make
-   * the other replicas truncate theirs.
+   * If LeaderAndIsr set isNew for an ISR member that has lost its disk, that broker would create an
+   * empty log. As leader, it would then make the other replicas truncate their logs.
    */
   @Test
   void addedReplicaIsNotMarkedNewOnceItIsInIsr() {

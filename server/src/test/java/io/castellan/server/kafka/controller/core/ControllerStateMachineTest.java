@@ -162,7 +162,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void electsNewLeadersBeforeShrinkingOtherIsrs() {
+  void brokerFailureWritesLeaderElectionsBeforeIsrShrinksOfOtherPartitions() {
     TopicStateFromZk topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
     Map<Integer, TopicStateFromZk.VersionedState> states = new TreeMap<>();
@@ -278,7 +278,7 @@ final class ControllerStateMachineTest {
    * have stopped before it acted on that report.
    */
   @Test
-  void newControllerHandlesBrokerThatReportedPossibleDataLoss() {
+  void newControllerMovesLeadershipAwayFromBrokerThatMayHaveLostData() {
     minIsr = 2;
     Map<Integer, BrokerImage> brokers = brokers(1, 2);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
@@ -303,7 +303,10 @@ final class ControllerStateMachineTest {
     assertEquals(Map.of(), output.leaderAndIsrUpdates());
   }
 
-  /** Without an epoch bump, the leader would ignore the added replica forever. */
+  /**
+   * Unless the leader epoch is bumped, the leader would never accept the replica that the
+   * reassignment adds.
+   */
   @Test
   void bumpsLeaderEpochForReassignmentDespiteZnodeVersionConflict() {
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
@@ -353,7 +356,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void doesNotRecreateStateOfTopicMarkedForDeletion() {
+  void doesNotRecreateStateZnodeOfTopicMarkedForDeletion() {
     start(brokers(1), List.of(topicWithState("t", List.of(1), state(-1, 5, 1), 12)));
     applyToImage(controller.onDeleteRequests(List.of("t")));
     ControllerEventEffects conflict = applyToImage(controller.onStateConflict(T0, null));
@@ -372,8 +375,8 @@ final class ControllerStateMachineTest {
   }
 
   /**
-   * An Apache Kafka broker keeps the high watermarks only of the partitions in its first
-   * LeaderAndIsr request.
+   * An Apache Kafka broker that has just started discards the checkpointed high watermark of every
+   * partition that is missing from its first LeaderAndIsr request.
    */
   @Test
   void firstLeaderAndIsrToNewBrokerIncludesPartitionsAwaitingElection() {
@@ -398,7 +401,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void adoptsStoredPartitionStateIfNewPartitionsZnodeAlreadyExists() {
+  void adoptsStoredStateIfStateZnodeOfNewPartitionAlreadyExists() {
     start(brokers(1, 2), List.of());
     applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
     ControllerEventEffects output =
@@ -478,7 +481,7 @@ final class ControllerStateMachineTest {
    * be recreated empty.
    */
   @Test
-  void newControllerDoesNotPublishPartlyDeletedTopic() {
+  void newControllerOmitsPartlyDeletedTopicFromClusterMetadata() {
     TopicStateFromZk partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
     ControllerEventEffects output =
         applyToImage(controller.start(brokers(1, 2), List.of(partlyDeleted), Set.of("t")));

@@ -105,7 +105,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void sendsLiveBrokersUpdateEvenWhenNoTopicChanged() {
+  void sendsUpdateMetadataForChangedLiveBrokersEvenIfNoTopicChanged() {
     queue.addLiveBrokersUpdate();
     assertEquals(
         new ControllerToBrokerQueue.UpdateMetadataBatch(List.of(), List.of()), queue.next());
@@ -113,7 +113,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void sendsLiveBrokersBeforeLeaderAndIsr() {
+  void sendsUpdateMetadataWithLiveBrokersBeforeLeaderAndIsr() {
     queue.addLiveBrokersUpdate();
     queue.add(leaderAndIsr(T0, 3, false));
     assertEquals(
@@ -127,7 +127,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void sendsFullMetadataFirstThenAlternatesChangedAndUnchangedPartitionStates() {
+  void sendsFullMetadataFirstAndInterleavesNewUpdatesWithResentPartitionStates() {
     queue.addFullMetadata(List.of(topic(3)));
     for (int i = 0; i < 2 * ControllerToBrokerQueue.MAX_UNCHANGED_STATES_PER_REQUEST; i++) {
       queue.addUnchangedState(leaderAndIsr(new TopicPartition("u", i), 3, false));

@@ -51,7 +51,7 @@ final class ControllerToBrokerQueuesTest {
    * all brokers.
    */
   @Test
-  void sendsRemovalOfTopicsDeletedBeforeFailover() {
+  void newControllerTellsEveryBrokerAboutTopicsDeletedBeforeFailover() {
     TopicImage removedTopic =
         new TopicImage(
             "u", Uuid.ZERO, List.of(new PartitionImage(0, 1, 3, List.of(1), List.of(1), 3)));

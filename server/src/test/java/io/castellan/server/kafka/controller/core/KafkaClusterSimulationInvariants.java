@@ -18,7 +18,7 @@ final class KafkaClusterSimulationInvariants {
   /** Set once all brokers have lost power at the same time. */
   boolean recordsLost;
 
-  /** Checks a partition state that is being written. */
+  /** Checks the invariants of a partition state that the controller is writing to ZooKeeper. */
   void onState(
       TopicPartition partition,
       TopicZnode.@Nullable Assignment assignment,
@@ -77,8 +77,8 @@ final class KafkaClusterSimulationInvariants {
   }
 
   /**
-   * Forgets the committed records after every replica has lost data, because their offsets may then
-   * be truncated and reused.
+   * Clears the committed records that the simulation checks against. Called after every replica has
+   * lost data, because committed offsets may then be truncated and reused.
    */
   void forgetRecords() {
     recordsLost = true;

@@ -60,13 +60,13 @@ final class KafkaClusterSimulationTest {
   }
 
   /**
-   * Checks the simulation itself: for each disabled safeguard, at least one seed must fail. Most
-   * safeguards need only a few seeds. The check against stale controllers needs many, because a
-   * stale controller usually sends the same requests as the new one.
+   * Checks the simulation itself: each injected bug must make at least one random seed fail. Most
+   * bugs are found within a few seeds. Accepting requests from a stale controller takes many seeds
+   * to detect, because that controller usually sends the same requests as the new one.
    */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void detectsEachDisabledSafeguard(KafkaClusterSimulationBug injectedBug) {
+  void simulationDetectsEachInjectedBug(KafkaClusterSimulationBug injectedBug) {
     Throwable failure = null;
     for (long seed = 1; seed <= 40L * SEEDS && failure == null; seed++) {
       try {

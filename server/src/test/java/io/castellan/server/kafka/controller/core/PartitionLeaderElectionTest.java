@@ -14,7 +14,7 @@ final class PartitionLeaderElectionTest {
   private static final List<Integer> REPLICAS = List.of(2, 0, 1);
 
   @Test
-  void electionRulesNeverChangePartitionStateReportedAsStable() {
+  void partitionStateIsStableOnlyIfNoElectionOrIsrChangeIsDue() {
     int stableCount = 0;
     for (List<Integer> online : subsets()) {
       for (List<Integer> notShuttingDown : subsets()) {
@@ -35,7 +35,7 @@ final class PartitionLeaderElectionTest {
   }
 
   @Test
-  void stateWithFullLiveIsrIsStableForAnyLeader() {
+  void needsNoElectionOrIsrChangeWhenAllReplicasAreLiveAndInIsr() {
     PartitionLeaderElection election =
         new PartitionLeaderElection(REPLICAS, id -> true, id -> true, 5);
     for (int leader : REPLICAS) {

@@ -41,8 +41,8 @@ final class SimulatedBroker {
   boolean up;
 
   /**
-   * Behaves like Apache Kafka before 3.3: after a rejected ISR change it waits for a new leader
-   * epoch, and StopReplica alone does not end its leadership.
+   * Whether this broker behaves like Apache Kafka before 3.3. Such a broker waits for a new leader
+   * epoch after its ISR change is rejected, and remains leader after a StopReplica request.
    */
   private final boolean legacy;
 
@@ -78,7 +78,10 @@ final class SimulatedBroker {
     return replicas;
   }
 
-  /** Returns the current incarnation, or -1 while the broker is down. */
+  /**
+   * Returns a number that identifies the broker's current run and increases at every start, or -1
+   * while the broker is down.
+   */
   int incarnation() {
     return up ? incarnation : -1;
   }
@@ -94,7 +97,7 @@ final class SimulatedBroker {
     }
   }
 
-  /** Opens a session, registers, and runs for controller. */
+  /** Opens a ZooKeeper session, registers the broker, and enters the controller election. */
   private void registerInNewSession() {
     SimulatedZkMetadataStore.Session opened = zooKeeper.new Session(this::onEvent);
     session = opened;
@@ -140,8 +143,8 @@ final class SimulatedBroker {
   }
 
   /**
-   * Kills the process. ZooKeeper removes its registration after a delay, unless it has registered
-   * again by then.
+   * Kills the broker process. ZooKeeper removes the broker's registration after a delay, unless the
+   * broker has registered again by then.
    */
   void crash() {
     if (up) {
@@ -158,12 +161,15 @@ final class SimulatedBroker {
     return up && epoch >= 0;
   }
 
-  /** Returns whether the broker may have lost records that no controller has accounted for. */
+  /**
+   * Returns whether the broker may have lost records in a power failure, and no controller has
+   * acted on that loss yet.
+   */
   boolean hasPossibleDataLoss() {
     return possibleDataLoss;
   }
 
-  /** Kills the machine, which loses unflushed data. */
+  /** Simulates a power loss of the broker's machine, which loses unflushed data. */
   void losePower() {
     if (up) {
       scheduler.trace("broker " + id + " loses power");
@@ -345,7 +351,7 @@ final class SimulatedBroker {
   /**
    * Handles an idempotent producer's next record, or a retry of its last one.
    *
-   * @return the offset that the high watermark must pass, or -1 if the record was rejected
+   * @return the record's offset, or -1 if the record was rejected
    */
   long produce(TopicPartition partition, SimulatedPartitionReplica replica, long record) {
     if (!up
@@ -489,13 +495,14 @@ final class SimulatedBroker {
                 state.leaderEpoch(), state.isr(), result.partitionEpoch());
           } else if (result.error() == ErrorCode.INELIGIBLE_REPLICA
               && !replica.isrTracker.onRejected(change, now())) {
-            // This rejection does not prove that the ISR change was never applied, so retry the
-            // request. Incrementing the attempt counter cancels the timeout of the current attempt.
+            // An earlier attempt at this ISR change may have been applied despite this rejection,
+            // so retry the request. Incrementing the attempt counter cancels the timeout of the
+            // current attempt.
             replica.isrChangeAttempts++;
             scheduler.schedule(
                 RETRY_MS, RETRY_MS, () -> retryIsrChange(partition, replica, change));
-            // After any other response, the leader waits for an update from this or a newer
-            // controller.
+            // For any other response, the leader does not retry. It waits for the next LeaderAndIsr
+            // request from a controller.
           }
         });
   }

@@ -19,8 +19,8 @@ enum SimulatedConsumerIsolationLevel {
   }
 
   /**
-   * Returns the first offset of the earliest transaction whose marker is not below the high
-   * watermark.
+   * Returns the last stable offset: the first offset of the earliest transaction still open at the
+   * high watermark, or the high watermark if there is none.
    */
   private static long lastStableOffset(InMemoryReplicaLog log) {
     long firstOpenOffset = -1;

@@ -56,7 +56,7 @@ final class SimulatedIdempotentProducer {
     return isSequenced(record) && record % RECORDS_PER_TRANSACTION == 0;
   }
 
-  /** Returns the marker that ends a record's transaction. */
+  /** Returns the record value of the marker that ends the given record's transaction. */
   static long markerOf(long record) {
     return (record + RECORDS_PER_TRANSACTION - 1)
         / RECORDS_PER_TRANSACTION

@@ -52,7 +52,10 @@ final class SimulatedPartitionReplica {
     flushedOffset = log.logEndOffset();
   }
 
-  /** Simulates a process crash, which keeps the log and an older high watermark. */
+  /**
+   * Simulates a process crash. The log survives, but the high watermark falls back to a random
+   * earlier value.
+   */
   void onCrash(Random random) {
     log.highWatermark(random.nextInt((int) log.highWatermark() + 1));
     stop();

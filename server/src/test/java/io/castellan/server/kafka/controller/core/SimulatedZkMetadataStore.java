@@ -75,7 +75,7 @@ final class SimulatedZkMetadataStore {
             if (!expired) {
               T result = operation.get();
               toClient.send(
-                  // A response in flight is delivered even after expiry.
+                  // A response that is already in flight is delivered even if the session expires.
                   () -> callback.accept(result));
             }
           });

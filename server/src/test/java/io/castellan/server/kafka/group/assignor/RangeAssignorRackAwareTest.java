@@ -56,7 +56,7 @@ class RangeAssignorRackAwareTest {
   }
 
   @Test
-  void keepsContiguousRangesWhenRacksDoNotMatter() {
+  void assignsContiguousRangesWhenRackAwarenessCannotImproveLocality() {
     assertContiguousRanges(topics("xy", "xyz", "xy", "xy", "xy"), "x1", "y1");
     assertContiguousRanges(topics("", "", "", "", ""), "x1", "y1");
     assertContiguousRanges(topics("x", "y", "x", "y", "x"), "x1", "x2");

@@ -35,8 +35,8 @@ class ClassicGroupTest {
   }
 
   /**
-   * Applies effects as the shard runtime does. Appends complete immediately unless {@code
-   * holdStores} is set.
+   * Sends the responses and completes the log appends that the group has queued, as the coordinator
+   * runtime would. If {@code holdStores} is set, the appends are left pending instead.
    */
   private void applyEffects(CoordinatorEffects out) {
     out.responses().forEach(Runnable::run);
@@ -412,7 +412,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void rejectsLastMemberToRejoinAfterMaxSizeIsLowered() {
+  void afterGroupMaxSizeIsLoweredMemberThatRejoinsLastIsRejected() {
     ClassicJoinGroupResult first = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
     first = join(first.memberId()).get();

@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests when operations get their responses, depending on the result of the write. */
+/** Tests how the outcome of a group's log write determines when its operations respond. */
 class GroupStateWriteQueueTest {
   private final GroupStateWriteQueue writeQueue =
       new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {});
@@ -30,12 +30,12 @@ class GroupStateWriteQueueTest {
   }
 
   /**
-   * A write that timed out may still have reached the log. If responses did not wait until the
-   * rolled-back state is rewritten, the next coordinator could load changes that this one has
-   * undone.
+   * A write that timed out is rolled back in memory, but may still have reached the log. Responses
+   * must wait until the rolled-back state is written to the log. Otherwise the next coordinator
+   * could load changes that clients were told do not exist.
    */
   @Test
-  void delaysResponsesAfterWriteTimeoutUntilPreviousStateIsRewritten() {
+  void afterWriteTimeoutRespondsOnlyOnceRolledBackStateIsWrittenToLog() {
     submit("put", "1");
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);
     submit("look", null);
@@ -48,7 +48,7 @@ class GroupStateWriteQueueTest {
   }
 
   @Test
-  void servesReadOnlyOperationsAfterNotEnoughReplicas() {
+  void servesReadsAfterWriteFailsWithNotEnoughReplicas() {
     submit("put", "1");
     completeAppend(ErrorCode.NOT_ENOUGH_REPLICAS);
     submit("look", null);

@@ -29,7 +29,7 @@ class MemberTimeoutsTest {
   }
 
   @Test
-  void restartsRebalanceTimeoutIfHeartbeatArrivesBeforeRemoval() {
+  void restartsExpiredRebalanceTimeoutIfMemberHeartbeatsBeforeBeingRemoved() {
     join("m", 10_000);
     timeouts.onReconciled("m", STABLE, REVOKING, 100);
     assertEquals(List.of("m"), timeouts.pollExpired(100));
@@ -72,7 +72,7 @@ class MemberTimeoutsTest {
     join("live", 10_000);
     join("restored", 100);
     assertEquals(List.of("restored"), timeouts.pollExpired(100));
-    // This write was not rolled back, so it must not schedule a member removal.
+    // A write that completes without a rollback must not schedule a member removal.
     timeouts.onWritten(200);
 
     timeouts.onRollback();

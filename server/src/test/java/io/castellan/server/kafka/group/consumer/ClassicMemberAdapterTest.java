@@ -36,8 +36,8 @@ class ClassicMemberAdapterTest {
   }
 
   /**
-   * Under KIP-429, a member that has joined learns which partitions to revoke only from its
-   * SyncGroup response.
+   * A cooperative member (KIP-429) keeps consuming its partitions after it sends JoinGroup. It
+   * learns which ones to revoke only from its SyncGroup response.
    */
   @Test
   void upgradeDoesNotReassignPartitionsOwnedByCooperativeMember() {

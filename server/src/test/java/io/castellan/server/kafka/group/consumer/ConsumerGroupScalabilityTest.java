@@ -207,8 +207,8 @@ class ConsumerGroupScalabilityTest {
     }
 
     /**
-     * Returns the bytes allocated per heartbeat under churn. Each member sends a heartbeat every
-     * five seconds, a fifth of them in each second.
+     * Returns the bytes allocated per heartbeat while members leave and join. Each member sends a
+     * heartbeat every five seconds, and the heartbeats are spread evenly over that interval.
      */
     long bytesPerHeartbeatUnderChurn(int seconds) {
       long thread = Thread.currentThread().getId();

@@ -7,10 +7,10 @@ package io.castellan.server.kafka.group.consumer;
 enum ConsumerGroupSimulationBug {
   /** No bug is injected. */
   NONE,
-  /** Responses are sent before their records are committed. */
+  /** Injected bug: responses are sent before their records are committed. */
   RESPOND_BEFORE_COMMIT,
-  /** Partitions pending revocation are not stored in the log. */
+  /** Injected bug: partitions pending revocation are not stored in the log. */
   DROP_PENDING_REVOCATIONS,
-  /** Members acknowledge a revocation but keep consuming. */
+  /** Injected bug: members acknowledge a revocation but keep consuming. */
   CONSUME_AFTER_REVOCATION
 }

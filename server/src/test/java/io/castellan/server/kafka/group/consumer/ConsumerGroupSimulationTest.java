@@ -30,8 +30,8 @@ class ConsumerGroupSimulationTest {
   }
 
   /**
-   * Returns the default random seeds, plus seeds known to make both a group upgrade and the first
-   * write that repairs the log fail.
+   * Returns the default random seeds, plus seeds known to cause a rare case: the log write for a
+   * group upgrade fails, and so does the following write that restores the classic group.
    */
   static LongStream mixedSeeds() {
     return LongStream.concat(seeds(), LongStream.of(108, 373, 805, 956)).distinct();

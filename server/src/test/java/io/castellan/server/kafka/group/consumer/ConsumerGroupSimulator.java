@@ -122,7 +122,7 @@ final class ConsumerGroupSimulator {
     failOver();
   }
 
-  /** Gives the broker the current topic metadata. */
+  /** Ends the simulated metadata delay, so that the broker sees the current topic metadata. */
   void deliverMetadata() {
     brokerImage = null;
   }

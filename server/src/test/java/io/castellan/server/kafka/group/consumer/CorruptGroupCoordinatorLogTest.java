@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests loading a group log with missing, corrupt or swapped records, as a client with write access
- * to the topic could produce. Records that can be parsed must not crash the coordinator, because
- * they would crash every successor too.
+ * Tests loading a group log with missing, corrupt or swapped records, which a client with write
+ * access to the topic could produce. No parseable record may crash the coordinator, because every
+ * coordinator that takes over would load the same record and crash too.
  */
 class CorruptGroupCoordinatorLogTest {
   private static final int LOGS = Integer.getInteger("castellan.seeds", 50) * 20;

@@ -80,7 +80,7 @@ class DelayedConsumerGroupAssignmentTest {
   }
 
   @Test
-  void eventuallyResolvesAllRegexesEvenIfEachAttemptTimesOutPartway() {
+  void allSubscribedRegexesAreEventuallyResolvedDespiteRepeatedTimeouts() {
     List<SimulatedKip848Consumer> members =
         List.of(
             member("m1", List.of(), "a"),

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fixture in which a test sends each request of the consumers of topic "a" explicitly. After each
- * request, it checks that replaying the log gives the coordinator's state.
+ * A consumer group on topic "a" whose requests the test sends one by one. After each request, the
+ * fixture checks that replaying the log yields the coordinator's state.
  */
 final class ScriptedConsumerGroupFixture {
   static final int REBALANCE_MS = 10_000;

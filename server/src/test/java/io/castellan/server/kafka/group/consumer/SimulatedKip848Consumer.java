@@ -17,8 +17,8 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
   private final String regex;
 
   /**
-   * The partitions that this consumer consumes. They equal the reported partitions unless a bug is
-   * injected.
+   * The partitions that this consumer really consumes. They differ from those that it reports in
+   * heartbeats only if a bug is injected.
    */
   private final Set<TopicIdPartition> ownedPartitions = new HashSet<>();
 

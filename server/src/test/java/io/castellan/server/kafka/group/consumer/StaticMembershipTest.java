@@ -36,7 +36,7 @@ class StaticMembershipTest {
   }
 
   @Test
-  void heartbeatInSameBatchAsTemporaryLeaveDoesNotCancelTheLeave() {
+  void staticMemberLeaveTakesEffectWhenBatchedWithItsEarlierHeartbeat() {
     int epoch = fixture.join("m", "i").epoch();
     // This join keeps a log write in flight, so that the next two requests are processed in one
     // batch.
@@ -77,8 +77,9 @@ class StaticMembershipTest {
   }
 
   /**
-   * A static member's assignment is reserved for the session timeout. The shorter rebalance timeout
-   * does not apply, because leaving completes the pending revocation.
+   * A static member that leaves temporarily keeps its assignment for the session timeout. The
+   * shorter rebalance timeout no longer applies, because a member that has left has already revoked
+   * its partitions.
    */
   @Test
   void reservesAssignmentOfDepartedStaticMemberForOneSessionTimeout() {

@@ -171,7 +171,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void writesNoAssignmentForMemberThatJoinsAndLeavesInOneBatch() {
+  void memberThatJoinsAndLeavesInOneLogWriteLeavesNoAssignmentRecord() {
     heartbeat("a", 0);
     heartbeat("b", 0);
     heartbeat("b", -1);
@@ -217,7 +217,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void doesNotReinitializePartitionWhoseOffsetWasAltered() {
+  void doesNotReinitializeSharePartitionAfterAlterShareGroupOffsets() {
     heartbeat("a", 0);
     completeAppend(ErrorCode.NONE);
     Set<TopicIdPartition> all = initRequests.remove();
@@ -246,8 +246,8 @@ class ShareGroupCoordinatorTest {
   }
 
   /**
-   * If the group's timer were due during a write, the shard would fire it in a busy loop and starve
-   * the append completion.
+   * If the group's timer could be due during a log write, the coordinator would fire it in a busy
+   * loop and never get to process the write's completion.
    */
   @Test
   void groupTimerDoesNotFireWhileLogWriteIsInFlight() {

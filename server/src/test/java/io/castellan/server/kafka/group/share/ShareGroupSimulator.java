@@ -62,7 +62,10 @@ final class ShareGroupSimulator {
 
   private boolean deleting;
 
-  /** Whether the log was corrupted. After that, only the absence of crashes is checked. */
+  /**
+   * Whether the simulation has deliberately corrupted the log. From then on, it checks only that
+   * the coordinator does not crash.
+   */
   private boolean corrupted;
 
   private GroupCoordinatorShard shard;

@@ -93,8 +93,8 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   }
 
   /**
-   * Called on a group coordinator failover. The old coordinator's initializations may now be
-   * delayed arbitrarily.
+   * Simulates a group coordinator failover by randomly delaying the initialization requests that
+   * the old coordinator has in flight.
    */
   void onFailOver() {
     for (Runnable request : List.copyOf(inFlight)) {

@@ -50,7 +50,10 @@ final class SimulatedStreamThread {
     }
   }
 
-  /** Revokes tasks first, and takes on new ones in a later step. */
+  /**
+   * Applies an assignment in two steps. If tasks must be revoked, this call only revokes them, and
+   * a later call adds the new tasks.
+   */
   private void applyAssignment(SortedMap<TaskId, StreamsTaskRole> target) {
     SortedMap<TaskId, StreamsTaskRole> kept = new TreeMap<>(ownedTasks);
     kept.entrySet().removeIf(task -> target.get(task.getKey()) != task.getValue());

@@ -35,7 +35,7 @@ class StreamsGroupSimulationTest {
   }
 
   @Test
-  void simulationDetectsResponsesSentBeforeCommit() {
+  void simulationDetectsInjectedBugOfRespondingBeforeLogWriteCommits() {
     assertThrows(
         AssertionError.class,
         () -> {

@@ -56,10 +56,16 @@ final class StreamsGroupSimulator {
   /** Whether the log may have records whose append was reported as failed. */
   private boolean logMayDiverge;
 
-  /** Whether the log has changed since the last replay check. */
+  /**
+   * Whether the log has changed since the simulator last checked that replaying it yields the
+   * coordinator's state.
+   */
   private boolean unchecked;
 
-  /** Whether the log was corrupted. After that, only the absence of crashes is checked. */
+  /**
+   * Whether the simulation has deliberately corrupted the log. From then on, it checks only that
+   * the coordinator does not crash.
+   */
   private boolean corrupted;
 
   private StreamsGroup group;

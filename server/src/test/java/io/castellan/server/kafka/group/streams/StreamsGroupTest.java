@@ -389,7 +389,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void oldStaticMemberIdStillExpiresWhenRejoinCannotBeWrittenToLog() {
+  void staticMemberStillExpiresIfLogWriteOfItsRejoinFails() {
     send(join("a", "one", 0));
     send(heartbeat("a", "one", -2, null));
     simulator.send(join("a2", "one", 0), response -> {});

@@ -16,7 +16,10 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Tests topology configuration. The expected messages are those of Apache Kafka 4.4. */
+/**
+ * Tests how a streams topology is resolved against the cluster's topics. The expected messages are
+ * those of Apache Kafka 4.4.
+ */
 class StreamsTopologyResolverTest {
   private static ConfiguredTopology configure(
       Map<String, Integer> topics, Subtopology... subtopologies) throws StreamsGroupException {

@@ -40,9 +40,12 @@ final class AlterBrokerConfigsTest {
     harness.close();
   }
 
-  /** Tools up to Kafka 3.x read the whole config and send it back together with their change. */
+  /**
+   * The admin tools of Kafka 3.x and earlier read the whole config and send all of it back with
+   * their change, including any read-only keys.
+   */
   @Test
-  void storedReadOnlyKeyCanBeKeptOrDeletedButNotChanged() throws Exception {
+  void readOnlyConfigAlreadyInZooKeeperCanBeKeptOrDeletedButNotChanged() throws Exception {
     store(Map.of("num.partitions", "16", "log.retention.ms", "never"));
 
     assertEquals("0 null", replace(Map.of("num.partitions", "16", "log.retention.ms", "7200000")));

@@ -432,7 +432,7 @@ final class KafkaClusterAdminApisTest {
   }
 
   @Test
-  void clusterApisRespondInEveryVersion() throws Exception {
+  void metadataAndAdminApisWorkInEverySupportedVersion() throws Exception {
     Uuid id = create(7, topic("t", 1, 1), false).topics().get(0).topicId();
     create(7, topic("__consumer_offsets", 1, 1), false);
     for (int v = 0; v <= ApiKey.METADATA.maxVersion(); v++) {
@@ -575,7 +575,8 @@ final class KafkaClusterAdminApisTest {
         ApiKey.FIND_COORDINATOR, version, new FindCoordinator.Request("g", keyType, List.of("g")));
   }
 
-  @SuppressWarnings("TypeParameterUnusedInFormals") // the API determines the response type
+  // the API key determines the response type
+  @SuppressWarnings("TypeParameterUnusedInFormals")
   private <R extends Record> R call(ApiKey api, int version, Record request) throws Exception {
     return harness.call(api, version, request);
   }

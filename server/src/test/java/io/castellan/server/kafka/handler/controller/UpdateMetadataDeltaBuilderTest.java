@@ -44,7 +44,7 @@ class UpdateMetadataDeltaBuilderTest {
   }
 
   @Test
-  void removesTopicWithItsLastPartition() {
+  void removesTopicWhenItsLastPartitionIsDeleted() {
     applyUpdate(ID, state(0, 1), state(1, 2));
     applyUpdate(ID, state(0, DELETED));
     assertEquals("1->2", leaders());
