@@ -81,8 +81,9 @@ final class BenchmarkLoadGenerator implements AutoCloseable {
   }
 
   /**
-   * Runs producer-perf-test with acks=all, using the lines of a file as records. Without a file the
-   * tool generates every byte randomly, which takes longer than a single broker needs to store it.
+   * Runs producer-perf-test with acks=all, using the lines of a file as records. Without a payload
+   * file, the tool generates random bytes more slowly than a single broker can store them, and
+   * would be the bottleneck.
    */
   CliToolResult produceLines(BenchmarkTarget target, String topic, int records, Path file) {
     return produce(

@@ -193,7 +193,8 @@ public final class BenchmarkMain {
       for (BenchmarkPhase phase : phases) {
         switch (phase) {
           case START -> {
-            // The startup phase has already run, on its own server processes.
+            // Nothing to do here: the startup benchmark has already run, on its own server
+            // processes.
           }
           case MEMORY -> measureIdleMemory(apache, castellan);
           case GET -> {
@@ -210,16 +211,17 @@ public final class BenchmarkMain {
                   apache, castellan, "set", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
           case ALONE -> measureSequentialGetLatency(apache, castellan);
           case PRODUCE, SMALL, ACKSALL, CONSUME, IDLE -> {
-            // SingleBrokerBenchmark runs the single-broker Kafka phases later.
+            // Nothing to do here: SingleBrokerBenchmark runs these Kafka benchmarks later.
           }
           case LATENCY, REPLICATE, QUIET, GAP, FAILOVER, PARTITIONS, RESTART, MANY, COLD -> {
-            // These Kafka phases run later and start their own servers.
+            // Nothing to do here: these Kafka benchmarks run later and start their own servers.
           }
           case COMMITS, TRANSACTIONS, REBALANCE, OFFSETS -> {
-            // The coordinator phases run later and start their own servers.
+            // Nothing to do here: the group and transaction coordinator benchmarks run later and
+            // start their own servers.
           }
           case SNAPSHOT, TREE, WATCH, ENSEMBLE, ELECTION -> {
-            // These ZooKeeper phases run later and start their own servers.
+            // Nothing to do here: these ZooKeeper benchmarks run later and start their own servers.
           }
         }
       }

@@ -64,8 +64,8 @@ enum BenchmarkPhase {
   ELECTION;
 
   /**
-   * Returns whether this phase compares a single running Castellan broker with two Apache Kafka
-   * releases.
+   * Returns whether this benchmark phase compares a single running Castellan broker with Apache
+   * Kafka 3.4.1 and 4.4.0.
    */
   boolean isSingleBrokerPhase() {
     return switch (this) {
@@ -99,8 +99,9 @@ enum BenchmarkPhase {
   }
 
   /**
-   * Returns whether this phase reuses already running servers. The idle memory phase and the
-   * ZooKeeper getData, create and setData phases share one set of Apache and Castellan servers.
+   * Returns whether this benchmark phase runs on shared servers instead of starting its own. The
+   * phases that measure idle memory and ZooKeeper getData, create and setData share one set of
+   * Apache and Castellan servers.
    */
   boolean usesSharedServers() {
     return switch (this) {
@@ -113,14 +114,17 @@ enum BenchmarkPhase {
   }
 
   /**
-   * Returns whether this phase compares a running broker's group or transaction coordinator with
-   * that of Apache Kafka 3.4.1.
+   * Returns whether this benchmark phase measures the group or transaction coordinator of a running
+   * broker. These phases compare Castellan with Apache Kafka 3.4.1.
    */
   boolean isCoordinatorPhase() {
     return this == COMMITS || this == TRANSACTIONS || this == REBALANCE;
   }
 
-  /** Returns all phases, in the order in which they interfere least with each other. */
+  /**
+   * Returns all benchmark phases, ordered so that earlier phases affect the measurements of later
+   * ones as little as possible.
+   */
   static List<BenchmarkPhase> all() {
     return List.of(values());
   }

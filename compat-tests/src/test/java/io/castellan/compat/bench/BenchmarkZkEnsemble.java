@@ -139,8 +139,8 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
   }
 
   /**
-   * Performs a write, kills the leader, and restarts it once another server leads. Returns the
-   * election time in milliseconds.
+   * Measures a leader election and returns its duration in milliseconds. It performs a write, kills
+   * the leader, waits for a new leader and then restarts the killed server.
    */
   double replaceLeader() {
     int killed = awaitLeader();

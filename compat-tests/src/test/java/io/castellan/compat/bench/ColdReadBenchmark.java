@@ -24,18 +24,19 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Measures how a consumer that reads an uncached log from the beginning at full speed (the cold
- * reader) affects the latency of a consumer at the log end.
+ * Measures how a cold reader affects the latency of a consumer at the log end. A cold reader is a
+ * consumer that reads an uncached log from the beginning at full speed.
  *
  * <p>One client produces and consumes at the log end throughout. Each round evicts the log from the
  * page cache, measures that client alone for a few seconds, and then measures it for the same
  * duration while the cold reader runs. The medians over the rounds are compared, and the worst
  * round is also reported.
  *
- * <p>In production the cold reader would run on another machine. For the rounds that count toward
- * the goal it is therefore pinned to its own CPU, and the server and the other client use the rest.
- * Earlier rounds share all CPUs. They mostly characterize the machine: even a plain {@code dd} from
- * disk can stall a virtual machine with a CPU quota for milliseconds.
+ * <p>In production the cold reader would run on another machine. In the final rounds, which decide
+ * whether the benchmark meets its target, the cold reader is therefore pinned to its own CPU. In
+ * earlier rounds all processes share all CPUs. Those rounds mostly measure the machine rather than
+ * the server: even a plain {@code dd} from disk can stall a virtual machine with a CPU quota for
+ * milliseconds.
  */
 final class ColdReadBenchmark {
   private static final String TOPIC = "cold";

@@ -10,7 +10,7 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Measures the time from a record's scheduled send time to its consumption. Only one server runs at
- * a time, because idle servers would wake up more often than the one being measured.
+ * a time, so that the background activity of idle servers does not disturb the measurement.
  */
 final class EndToEndLatencyBenchmark {
   private static final int RATE = 2_000;
@@ -18,16 +18,16 @@ final class EndToEndLatencyBenchmark {
   private static final int SECONDS = 40;
 
   /**
-   * The warm-up period at the start of each round. It is not measured, because the client's JIT
-   * compilation then takes CPU from both the client and the server.
+   * The warm-up period at the start of each round. It is not measured, because JIT compilation in
+   * the client JVM competes with the client and the server for CPU during this time.
    */
   private static final int WARM_UP_SECONDS = 28;
 
   private final BenchmarkLoadGenerator loadGenerator;
 
   /**
-   * The median tail latencies over several rounds. The best round is not used, because a server's
-   * own pauses are part of its latency.
+   * The tail latencies of one server, each the median over several benchmark rounds. The median is
+   * used instead of the best round, so that the server's own pauses are included.
    *
    * @param machineP99Micros the p99 of a {@link LoopbackLatencyBaseline} run immediately afterwards
    */
@@ -37,7 +37,10 @@ final class EndToEndLatencyBenchmark {
     this.loadGenerator = loadGenerator;
   }
 
-  /** Compares Castellan with the better of two Apache Kafka releases, using acks=1. */
+  /**
+   * Compares Castellan's end-to-end latency at acks=1 with that of Apache Kafka 3.4.1 or 4.4.0,
+   * whichever is better.
+   */
   void run(Consumer<BenchmarkResult> rows) {
     TailLatency older = measureInIsolation(BenchmarkMain::startApache);
     TailLatency newer = measureInIsolation(BenchmarkMain::startApacheKraft);
@@ -57,8 +60,8 @@ final class EndToEndLatencyBenchmark {
   }
 
   /**
-   * Returns a result row with the machine's loopback latency at the time of each measurement, which
-   * is a lower bound for any server.
+   * Returns a report row with the machine's loopback latency, as measured during the Apache run and
+   * during the Castellan run. No server can have a lower latency than this baseline.
    */
   static BenchmarkResult baselineResult(TailLatency apache, TailLatency castellan) {
     return BenchmarkResult.withoutGoal(
@@ -72,7 +75,7 @@ final class EndToEndLatencyBenchmark {
     }
   }
 
-  /** Measures the cluster at the bootstrap address, using a new topic. */
+  /** Measures the end-to-end latency of the cluster at the bootstrap address, using a new topic. */
   TailLatency measure(String bootstrap, String acks) {
     BenchmarkMain.requireSuccess(loadGenerator.createTopic(bootstrap, "latency", 1));
     runRound(bootstrap, acks); // Run one unmeasured round to warm up the servers.

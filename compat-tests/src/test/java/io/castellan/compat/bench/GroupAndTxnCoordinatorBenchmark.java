@@ -124,8 +124,8 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
   }
 
   /**
-   * Returns the best values for Apache Kafka and Castellan, measured alternately. The first round
-   * is a warm-up and is discarded.
+   * Measures Apache Kafka and Castellan alternately for several rounds, and returns each server's
+   * best result. The first round is a warm-up and is discarded.
    */
   private double[] best(
       int rounds, DoubleBinaryOperator better, ToDoubleFunction<BenchmarkTarget> measure) {

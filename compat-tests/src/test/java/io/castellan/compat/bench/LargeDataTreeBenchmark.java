@@ -166,8 +166,9 @@ final class LargeDataTreeBenchmark {
   }
 
   /**
-   * Counts the completed snapshots of the large tree. An incomplete snapshot has a different name
-   * or is still below the size threshold.
+   * Counts the completed snapshots that contain the benchmark's large data tree. Snapshots that are
+   * still being written are not counted, because they have a different file name or are below the
+   * size threshold.
    */
   private static long countLargeSnapshots(Path directory) {
     try (Stream<Path> files = Files.list(directory.resolve("data").resolve("version-2"))) {

@@ -24,15 +24,15 @@ final class ManyPartitionsBenchmark {
       Double.parseDouble(System.getProperty("castellan.bench.gib", "1"));
 
   /**
-   * The number of partitions in the benchmark phase named {@code many}. They are created as topics
-   * of 1,000 partitions each.
+   * The number of partitions for the benchmark of a single broker with many partitions. They are
+   * created as topics of 1,000 partitions each.
    */
   private static final int MAX_PARTITIONS =
       Integer.getInteger("castellan.bench.partitions", 20_000);
 
   /**
-   * The partition count for Apache Kafka, which keeps a file open per partition and exits if it
-   * reaches the open file limit.
+   * The number of partitions to use with Apache Kafka. It is kept below the open file limit,
+   * because Apache Kafka keeps a file open per partition and exits when it reaches that limit.
    */
   private static final int MAX_APACHE_PARTITIONS =
       Math.min(MAX_PARTITIONS, maxOpenFiles() * 3 / 4 / 1_000 * 1_000);
@@ -68,8 +68,8 @@ final class ManyPartitionsBenchmark {
   }
 
   /**
-   * Measures the time from process start to the first response after a kill -9 of the broker,
-   * against the better of two Apache Kafka releases.
+   * Measures the time from process start to the first response when a broker restarts after a kill
+   * -9. Castellan is compared with the faster of Apache Kafka 3.4.1 and 4.4.0.
    */
   BenchmarkResult measureRestart() {
     double older = restartSeconds("3.4.1", BenchmarkMain::startApache);

@@ -29,9 +29,9 @@ final class OffsetLoadBenchmark {
   private static final List<String> CLEANER_DISABLED = List.of("log.cleaner.enable=false");
 
   /**
-   * The time to wait before killing the broker, so that Castellan writes its checkpoint of
-   * coordinator state, which it does a minute after the state has grown. In production, commits
-   * would not accumulate as quickly as they do here.
+   * The time to wait between the last commit and killing the broker. Castellan checkpoints its
+   * coordinator state a minute after that state has grown, and the wait lets it do so. This is
+   * realistic, because commits accumulate much more slowly in production than in this benchmark.
    */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
 
@@ -42,9 +42,9 @@ final class OffsetLoadBenchmark {
   }
 
   /**
-   * Measures loading a million distinct offsets, and loading millions of commits to a few offsets.
-   * Each result excludes startup and the offset requests themselves, by subtracting the restart
-   * time for the same groups with few committed offsets.
+   * Measures how long the group coordinator takes to load a million distinct offsets, and to load
+   * millions of commits to a few offsets. To count only the loading, each result subtracts the
+   * restart time of a broker that has the same groups but few committed offsets.
    */
   void run(Consumer<BenchmarkResult> rows) {
     rows.accept(
@@ -119,7 +119,8 @@ final class OffsetLoadBenchmark {
   /**
    * Returns the time from process start until every group can fetch a committed offset.
    *
-   * @param stopServers kills the servers after each start, or does nothing for a clean shutdown
+   * @param stopServers called after each measurement; it either kills the servers, or does nothing
+   *     so that they are shut down cleanly
    */
   private double restartSeconds(
       Path directory,

@@ -27,8 +27,8 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   private static final int PRODUCE_ROUNDS = 3;
 
   /**
-   * The number of consume rounds. Each has only about 600 fetches, so JIT compilation takes more
-   * rounds than for produce.
+   * The number of rounds in the consume benchmark. It needs more rounds than the produce benchmark
+   * for JIT compilation to finish, because each round sends only about 600 fetches.
    */
   private static final int CONSUME_ROUNDS = 10;
 
@@ -81,8 +81,8 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   }
 
   /**
-   * Measures resident memory with idle connections, and also reports the small cost of each
-   * additional connection.
+   * Measures resident memory with 1,000 idle connections, and then the memory that each further
+   * connection adds.
    */
   private void measureIdleConnections() {
     double[] kibPerConnection = new double[targets.size()];

@@ -8,9 +8,10 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.DoubleStream;
 
 /**
- * Runs the same loads against a three-server Apache ZooKeeper ensemble and then a Castellan
- * ensemble. They run separately because six servers would compete for the machine. Sessions are
- * spread over all three servers, with at least two of every four on followers.
+ * Runs the same workloads against a three-server Apache ZooKeeper ensemble and then a Castellan
+ * ensemble. The ensembles run one after the other, because six servers would compete for the
+ * machine. The client sessions are spread over all three servers, so at least half of them are
+ * connected to followers.
  */
 final class ZkEnsembleBenchmark {
   /**

@@ -10,8 +10,9 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Fetches one committed offset for each group from {@code filled-0} onwards, which waits for their
- * coordinators to load, and prints the elapsed seconds. Arguments: {@code BOOTSTRAP TOPIC GROUPS}.
+ * Prints the seconds until the group coordinators have loaded their offsets. It measures this by
+ * fetching one committed offset for each of the groups {@code filled-0}, {@code filled-1} and so
+ * on. Arguments: {@code BOOTSTRAP TOPIC GROUPS}.
  */
 public final class AwaitGroupCoordinatorLoad {
   private AwaitGroupCoordinatorLoad() {}

@@ -11,9 +11,10 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * With {@code BOOTSTRAP TOPIC SEED}, creates a compacted topic with small segments and fills it
- * with a mix of all codecs, tombstones, and committed and aborted transactions. With {@code
- * BOOTSTRAP TOPIC roll}, writes one record large enough to roll the segment.
+ * Writes test data for log compaction. With the arguments {@code BOOTSTRAP TOPIC SEED}, it creates
+ * a compacted topic with small segments and fills it with a mix of all codecs, tombstones, and
+ * committed and aborted transactions. With the arguments {@code BOOTSTRAP TOPIC roll}, it writes
+ * one record large enough to roll the segment.
  */
 public final class CompactedTopicTestDataWriter {
   private static final int SEGMENT_BYTES = 6_000;

@@ -20,7 +20,7 @@ public final class CreateZnodesUntilKilled {
 
   private CreateZnodesUntilKilled() {}
 
-  /** Exits once a create fails because the connection is lost. */
+  /** Creates znodes, and exits as soon as a create request fails with a connection loss. */
   public static void main(String[] args) throws Exception {
     ZooKeeper session = ZooKeeperSessionOpener.open(args[0]);
     String root = args[1];

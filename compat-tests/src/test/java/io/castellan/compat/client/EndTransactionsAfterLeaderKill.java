@@ -6,9 +6,10 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /**
- * Writes {@code NAME-committed} and {@code NAME-aborted} in separate transactions, kills the
- * topic's leader {@code PID}, and ends both. The coordinator can then store the outcomes but cannot
- * write the markers. Arguments: {@code BOOTSTRAP TOPIC PID NAME}.
+ * Ends two transactions while their partition's leader is down, so that the coordinator can store
+ * the outcomes but cannot write the markers. The program writes {@code NAME-committed} and {@code
+ * NAME-aborted} in separate transactions and kills the leader's process, {@code PID}. It then
+ * commits the first transaction and aborts the second. Arguments: {@code BOOTSTRAP TOPIC PID NAME}.
  */
 public final class EndTransactionsAfterLeaderKill {
   private EndTransactionsAfterLeaderKill() {}

@@ -10,8 +10,9 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Commits an offset in every partition of a topic for each group from {@code filled-0} onwards,
- * {@code TIMES} times. Arguments: {@code BOOTSTRAP TOPIC PARTITIONS GROUPS TIMES}.
+ * Commits an offset for every partition of a topic in each of the groups {@code filled-0}, {@code
+ * filled-1} and so on, and repeats this {@code TIMES} times. Arguments: {@code BOOTSTRAP TOPIC
+ * PARTITIONS GROUPS TIMES}.
  */
 public final class GroupOffsetTestDataWriter {
   private static final int MAX_IN_FLIGHT = 8;

@@ -48,7 +48,10 @@ public final class HistoryRecordingGroupConsumers {
     this.journal = journal;
   }
 
-  /** Exits after the stop file appears and all consumers have left the group. */
+  /**
+   * Runs the consumers until the test creates the file {@code NAME.stop}, and exits once all of
+   * them have left the group.
+   */
   public static void main(String[] args) throws Exception {
     Path directory = Path.of(args[5]);
     int count = Integer.parseInt(args[4]);

@@ -8,10 +8,10 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * At each given {@link System#nanoTime} value, reads a single-partition topic from the beginning
- * until it has {@code RECORDS} records or {@code SECONDS} have passed. Prints the start time, end
- * time and record count of each pass. Arguments: {@code BOOTSTRAP TOPIC RECORDS SECONDS
- * BEGIN_NANOS…}.
+ * Reads a single-partition topic from the beginning several times. Each pass starts at one of the
+ * {@code BEGIN_NANOS} times, which are {@link System#nanoTime} values, and ends after {@code
+ * RECORDS} records or {@code SECONDS} seconds. Prints the start time, end time and record count of
+ * each pass. Arguments: {@code BOOTSTRAP TOPIC RECORDS SECONDS BEGIN_NANOS…}.
  */
 public final class MeasureConsumerCatchUpReads {
   /** The consumer config that kafka-consumer-perf-test.sh uses. */

@@ -17,10 +17,11 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
 
 /**
- * Prints three durations in seconds: creating a topic with {@code PARTITIONS} partitions; from the
- * controller's resignation until its successor has created a small topic; and from the kill of a
- * non-controller broker until all its partitions have new leaders. Arguments: {@code BOOTSTRAP
- * ZOOKEEPER_PORT PARTITIONS PID_OF_0 PID_OF_1 …}.
+ * Prints three durations in seconds. The first is the time to create a topic with {@code
+ * PARTITIONS} partitions. The second is the time from the controller's resignation until the new
+ * controller has created a small topic. The third is the time from killing a non-controller broker
+ * until all its partitions have new leaders. Arguments: {@code BOOTSTRAP ZOOKEEPER_PORT PARTITIONS
+ * PID_OF_0 PID_OF_1 …}.
  */
 public final class MeasureControllerAndBrokerFailover {
   private static final long TIMEOUT_NANOS = Duration.ofMinutes(10).toNanos();
@@ -60,7 +61,8 @@ public final class MeasureControllerAndBrokerFailover {
       cluster.createTopic("made-by-the-next", 1);
       System.out.println(secondsSince(resignedNanos));
 
-      // wait for full ISRs first, or the killed broker's partitions may have no other ISR member
+      // wait until all replicas are in sync before killing a broker, so that each of its partitions
+      // has another ISR member to take over
       cluster.awaitReplicas("many");
       int victim = controller(zooKeeperPort) == 2 ? 1 : 2;
       ProcessHandle broker = ProcessHandle.of(Long.parseLong(args[3 + victim])).orElseThrow();

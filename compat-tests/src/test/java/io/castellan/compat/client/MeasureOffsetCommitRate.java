@@ -11,9 +11,9 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Runs {@code GROUPS} single-consumer groups that synchronously commit offsets for partition 0,
- * {@code COUNT} in total, and prints the commits per second. Arguments: {@code BOOTSTRAP TOPIC
- * GROUPS COUNT}.
+ * Measures the offset commit rate and prints it in commits per second. {@code GROUPS} consumer
+ * groups, each with one consumer, together make {@code COUNT} synchronous commits for partition 0.
+ * Arguments: {@code BOOTSTRAP TOPIC GROUPS COUNT}.
  */
 public final class MeasureOffsetCommitRate {
   private MeasureOffsetCommitRate() {}

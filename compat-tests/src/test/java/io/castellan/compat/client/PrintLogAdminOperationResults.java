@@ -25,10 +25,10 @@ import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Fills logs with deterministic batches, runs administrative operations on them and prints the
- * results, naming the log directories {@code A} and {@code B}. Arguments: {@code BOOTSTRAP
- * DIRECTORY_A DIRECTORY_B [retention]}. With the last argument it also waits for retention to
- * delete segments.
+ * Fills logs with deterministic batches, runs admin operations on them and prints the results. The
+ * output refers to the two log directories as {@code A} and {@code B}. Arguments: {@code BOOTSTRAP
+ * DIRECTORY_A DIRECTORY_B [retention]}. If {@code retention} is given, the program also waits for
+ * retention to delete segments.
  */
 // map lookups never return null, because each admin result is read only with the keys that were
 // requested
@@ -70,7 +70,8 @@ public final class PrintLogAdminOperationResults {
   }
 
   /**
-   * Creates a topic with retention disabled by default, because the records have old timestamps.
+   * Creates a topic. Retention is disabled unless {@code config} overrides it, because the test
+   * records have old timestamps.
    */
   private void create(String topic, Map<String, String> config) throws Exception {
     Map<String, String> topicConfig = new HashMap<>(Map.of("retention.ms", "-1"));
@@ -78,7 +79,10 @@ public final class PrintLogAdminOperationResults {
     admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(topicConfig))).all().get();
   }
 
-  /** Sends one record per batch, so that the log does not depend on the producer's timing. */
+  /**
+   * Fills a topic with one record per batch, so that the batch boundaries do not depend on the
+   * producer's timing.
+   */
   private void fill(String topic, int batches, String codec, long timestamp) throws Exception {
     Random random = new Random(topic.hashCode());
     try (KafkaProducer<byte[], byte[]> producer =

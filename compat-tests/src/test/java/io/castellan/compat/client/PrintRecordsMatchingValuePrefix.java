@@ -16,9 +16,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints {@code partition offset value} for every record whose value starts with {@code PREFIX},
- * without keeping the others in memory. With a group it uses read_committed and also prints the
- * group's offset for the first partition. Arguments: {@code BOOTSTRAP TOPIC PREFIX [GROUP]}.
+ * Prints {@code partition offset value} for every record whose value starts with {@code PREFIX}.
+ * Other records are not kept in memory. If {@code GROUP} is given, the program reads with
+ * read_committed and also prints that group's committed offset for the first partition. Arguments:
+ * {@code BOOTSTRAP TOPIC PREFIX [GROUP]}.
  */
 public final class PrintRecordsMatchingValuePrefix {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -26,7 +27,7 @@ public final class PrintRecordsMatchingValuePrefix {
 
   private PrintRecordsMatchingValuePrefix() {}
 
-  /** Reads up to the end offsets as they were at startup. */
+  /** Reads each partition up to the end offset that it had when this program started. */
   public static void main(String[] args) throws IOException {
     String topic = args[1];
     long deadline = System.nanoTime() + TIMEOUT_NANOS;

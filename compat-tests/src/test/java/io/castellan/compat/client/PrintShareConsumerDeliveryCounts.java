@@ -21,11 +21,11 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Has share consumers accept, release, reject and renew records and leave while holding some, and
- * prints each record's delivery count. The output is the same for every broker that supports share
- * groups. Arguments: {@code BOOTSTRAP TOPIC GROUP}.
+ * Prints the delivery count of each record that share consumers receive. The consumers accept,
+ * release, reject and renew records, and leave the group while they still hold some. The output is
+ * the same for every broker that supports share groups. Arguments: {@code BOOTSTRAP TOPIC GROUP}.
  *
- * <p>It needs the 4.4 client library.
+ * <p>It needs the Kafka 4.4 client library.
  */
 public final class PrintShareConsumerDeliveryCounts implements AutoCloseable {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -101,8 +101,8 @@ public final class PrintShareConsumerDeliveryCounts implements AutoCloseable {
   }
 
   /**
-   * Produces until the consumer gets a record, because the group starts at the end of the topic and
-   * skips earlier ones.
+   * Keeps producing records until the share consumer receives one. A new share group starts at the
+   * end of the topic, so it skips the records produced before it has started.
    */
   private void awaitFirstDelivery(KafkaShareConsumer<String, String> consumer) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;

@@ -124,8 +124,8 @@ public final class PrintZnodeSubtree {
   }
 
   /**
-   * The results for one znode. Written by the client's event thread and read after the last
-   * response.
+   * The data, ACL and stat that were read for one znode. The ZooKeeper client's event thread writes
+   * them, and they are read only after the last response has arrived.
    */
   private static final class Znode {
     private String data = "";

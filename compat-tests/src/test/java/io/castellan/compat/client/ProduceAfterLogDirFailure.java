@@ -18,9 +18,10 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Writes to the topics {@code one} and {@code two} on broker 0, creating them if needed, and prints
- * which are still served. Each topic is in its own log directory, and the program first waits until
- * {@code FAILED} directories are offline. Arguments: {@code BOOTSTRAP FAILED}.
+ * Produces to the topics {@code one} and {@code two} on broker 0, and prints which of them the
+ * broker still serves. The topics are in different log directories, and are created if needed. The
+ * program first waits until the number of offline log directories is {@code FAILED}. Arguments:
+ * {@code BOOTSTRAP FAILED}.
  */
 // map lookups never return null, because each admin result is read only with the keys that were
 // requested

@@ -10,10 +10,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Commits one transaction, aborts a second and leaves a third open. Each writes {@code NAME} and
- * its outcome, and the first two also send an offset for the group {@code transactions}. A
- * transaction left open by an earlier run is aborted as a side effect. Arguments: {@code BOOTSTRAP
- * TOPIC NAME OFFSET}.
+ * Commits one transaction, aborts a second and leaves a third open. Each transaction writes a
+ * record that contains {@code NAME} and the transaction's outcome. The first two also send an
+ * offset for the consumer group named {@code transactions}. A transaction left open by an earlier
+ * run is aborted as a side effect. Arguments: {@code BOOTSTRAP TOPIC NAME OFFSET}.
  */
 public final class ProduceCommittedAbortedOpenTxns {
   private ProduceCommittedAbortedOpenTxns() {}

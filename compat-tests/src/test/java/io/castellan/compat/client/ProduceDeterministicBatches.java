@@ -17,7 +17,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
  */
 public final class ProduceDeterministicBatches {
   /**
-   * The record count of each batch. The largest spans several compression blocks in every codec.
+   * The number of records in each batch that is written. The largest batch is big enough to span
+   * several compression blocks with any codec.
    */
   private static final int[] COUNTS = {1, 5, 40, 300};
 

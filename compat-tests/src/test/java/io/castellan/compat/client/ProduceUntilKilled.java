@@ -21,9 +21,10 @@ public final class ProduceUntilKilled {
   private ProduceUntilKilled() {}
 
   /**
-   * Exits after the kill, once the responses already received are processed.
+   * Produces until this program has killed the broker, processes the responses that already
+   * arrived, and exits.
    *
-   * @throws Exception if a send fails before the kill
+   * @throws Exception if a send fails before the broker is killed
    */
   public static void main(String[] args) throws Exception {
     ProcessHandle server = ProcessHandle.of(Long.parseLong(args[2])).orElseThrow();
@@ -55,7 +56,8 @@ public final class ProduceUntilKilled {
     if (early != null && killed.getCount() > 0) {
       throw early;
     }
-    // Process the responses that have arrived, but do not wait for the dead server.
+    // Close the producer with a short timeout: long enough to process the responses that have
+    // arrived, without waiting for the killed broker.
     producer.close(Duration.ofSeconds(1));
     StringBuilder lines = new StringBuilder();
     acknowledged.forEach(line -> lines.append(line).append('\n'));

@@ -24,11 +24,11 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /**
- * Repeatedly creates a single-partition topic, fills it, deletes its first records, fills it
- * further and deletes it. It kills process {@code PID} during or just after step {@code COUNT},
- * then prints {@code partition offset value} for every acknowledged record whose deletion was not
- * requested. Each value starts with {@code RUN}, the topic's incarnation number and a dash.
- * Arguments: {@code BOOTSTRAP TOPIC PID COUNT RUN}.
+ * Repeats five steps: create a single-partition topic, produce to it, delete its first records,
+ * produce more, and delete the topic. The program kills process {@code PID} during or just after
+ * step number {@code COUNT}. It then prints {@code partition offset value} for every acknowledged
+ * record that it did not ask to delete. Each value starts with {@code RUN}, the topic's incarnation
+ * number and a dash. Arguments: {@code BOOTSTRAP TOPIC PID COUNT RUN}.
  */
 public final class RecreateTopicUntilKilled {
   private static final int RECORDS = 10;
@@ -110,8 +110,8 @@ public final class RecreateTopicUntilKilled {
   }
 
   /**
-   * Creates the topic, retrying while a deletion is in progress and deleting a topic left by an
-   * earlier kill.
+   * Creates the topic. If it still exists, because a deletion is in progress or an earlier run was
+   * killed, this method deletes it and retries.
    */
   private void create() throws Exception {
     NewTopic topic = new NewTopic(partition.topic(), 1, (short) 1);

@@ -28,12 +28,12 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Has share consumers reject records or exceed the delivery limit, and prints what arrives in the
- * dead-letter topics (KIP-1191). The output is the same for every broker that supports them.
- * Argument: {@code BOOTSTRAP}; with any second argument it also tests automatic creation of a
- * dead-letter topic.
+ * Prints the records that arrive in dead-letter topics (KIP-1191) after share consumers reject them
+ * or they exceed the delivery limit. The output is the same for every broker that supports
+ * dead-letter topics. Argument: {@code BOOTSTRAP}. If there is a second argument, the program also
+ * tests automatic creation of a dead-letter topic.
  *
- * <p>It needs the 4.4 client library.
+ * <p>It needs the Kafka 4.4 client library.
  */
 public final class RejectAndPrintDeadLetters {
   private static final Duration POLL = Duration.ofMillis(200);

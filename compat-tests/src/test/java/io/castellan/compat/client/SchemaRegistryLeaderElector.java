@@ -23,8 +23,9 @@ import org.apache.kafka.common.utils.Timer;
 import org.apache.kafka.common.utils.internals.LogContext;
 
 /**
- * A group member that elects a writer instead of assigning partitions; the member with the lowest
- * name wins. It uses the protocol type {@code sr} and the same base class as schema registries do.
+ * A Kafka group member that uses the group protocol for leader election instead of partition
+ * assignment, as schema registries do. The member with the lowest name is elected as the only
+ * writer. It uses the protocol type {@code sr} and the same base class as schema registries.
  */
 final class SchemaRegistryLeaderElector extends AbstractCoordinator {
   private static final int MAX_IN_FLIGHT = 100;
@@ -95,7 +96,8 @@ final class SchemaRegistryLeaderElector extends AbstractCoordinator {
   }
 
   /**
-   * Joins the group if necessary, sends heartbeats, and returns whether this member is the writer.
+   * Joins the group if necessary and sends heartbeats. Returns whether the group has elected this
+   * member as the registry's only writer.
    */
   boolean poll() {
     ensureActiveGroup();

@@ -15,11 +15,14 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * One of several clients that maintain a registry in a compacted partition, as a schema registry
- * does. Arguments: {@code BOOTSTRAP TOPIC GROUP NAME JOURNAL}. All of them read the partition. The
- * elected writer registers increasing numbers under ten subjects and reads each back before it
- * continues. A newly elected writer first writes a barrier record and reads up to it. The journal
- * gets {@code entered SUBJECT NUMBER} for each entry that was acknowledged and read back.
+ * A test client that imitates a schema registry: several instances share a registry that is stored
+ * in a compacted partition. Arguments: {@code BOOTSTRAP TOPIC GROUP NAME JOURNAL}.
+ *
+ * <p>All instances read the partition, and one is elected as the writer. A newly elected writer
+ * first writes a barrier record and reads up to it. It then registers increasing numbers under ten
+ * schema subjects, reading each entry back before it writes the next. For each entry that was
+ * acknowledged and read back, it appends {@code entered SUBJECT NUMBER} to the file {@code
+ * JOURNAL}.
  */
 public final class SchemaRegistryLikeClient {
   private static final int SUBJECTS = 10;
@@ -72,8 +75,8 @@ public final class SchemaRegistryLikeClient {
     while (consumer.position(partition) <= offset) {
       read();
     }
-    // The stored number may be higher than the one just written, if another writer was elected in
-    // the meantime.
+    // The value read back for the subject may be higher than the one just written, because another
+    // client may have been elected as writer and updated the subject since.
     if (registry.getOrDefault(subject, -1) < number) {
       throw new IllegalStateException(subject + " " + number + " is not in " + registry);
     }

@@ -51,7 +51,9 @@ public final class ShareConsumeUntilKilled {
   private final Set<String> expected = ConcurrentHashMap.newKeySet();
   private final Set<String> accepted = ConcurrentHashMap.newKeySet();
 
-  /** Records whose acknowledgement was not confirmed by the broker. */
+  /**
+   * The records that a share consumer acknowledged without getting a confirmation from the broker.
+   */
   private final Set<String> unconfirmed = ConcurrentHashMap.newKeySet();
 
   private final Set<String> redelivered = new ConcurrentSkipListSet<>();

@@ -73,8 +73,8 @@ public final class TransactionalTopicCopier {
         Map.of(
             "transactional.id", args[3],
             "transaction.timeout.ms", "20000",
-            // A producer that is fenced while sending offsets gets no error and blocks until
-            // max.block.ms expires.
+            // Keep max.block.ms short. A producer that is fenced while it sends offsets gets no
+            // error, and blocks until this timeout expires.
             "max.block.ms", "15000",
             "linger.ms", "5");
     try (KafkaProducer<byte[], byte[]> producer =
@@ -88,7 +88,8 @@ public final class TransactionalTopicCopier {
         ConsumerRecords<byte[], byte[]> records =
             CrossVersionConsumerPoller.poll(consumer, POLL_MS);
         if (records.isEmpty()) {
-          // another instance with the same name may have advanced the committed offsets
+          // re-read the committed offsets, because another instance with the same group id may have
+          // advanced them
           committedOffsets.putAll(committed(consumer));
           continue;
         }

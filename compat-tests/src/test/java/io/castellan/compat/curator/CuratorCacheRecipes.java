@@ -13,7 +13,8 @@ import org.apache.curator.framework.recipes.cache.TreeCache;
 import org.apache.curator.framework.recipes.watch.PersistentWatcher;
 
 /** Exercises Curator's cache recipes, which use both one-time and persistent watches. */
-// Existing applications still use the three deprecated caches.
+// The deprecation warnings are suppressed because this suite tests Curator's three deprecated
+// caches, which existing applications still use.
 @SuppressWarnings("deprecation")
 final class CuratorCacheRecipes implements CuratorRecipeRunner.RecipeSuite {
   private static final byte[] DATA = {1};

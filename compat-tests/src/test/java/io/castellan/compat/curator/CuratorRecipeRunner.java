@@ -17,7 +17,7 @@ public final class CuratorRecipeRunner {
 
   private CuratorRecipeRunner() {}
 
-  /** A suite of related recipes, exercised with two clients. */
+  /** A test suite that exercises related Curator recipes with two clients. */
   interface RecipeSuite {
     void run(CuratorFramework client1, CuratorFramework client2, String root) throws Exception;
   }

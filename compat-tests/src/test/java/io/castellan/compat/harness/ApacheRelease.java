@@ -23,8 +23,8 @@ public enum ApacheRelease {
   KAFKA_0_8_2_2("kafka", "0.8.2.2"),
   KAFKA_0_9_0_1("kafka", "0.9.0.1"),
   /**
-   * Kafka 0.10.0.1, whose clients query the broker's API versions but can only use their own latest
-   * version of each API.
+   * Kafka 0.10.0.1. Its clients query the broker's API versions, but cannot fall back to an older
+   * version of an API.
    */
   KAFKA_0_10_0_1("kafka", "0.10.0.1"),
   KAFKA_0_10_2_2("kafka", "0.10.2.2"),
@@ -36,8 +36,8 @@ public enum ApacheRelease {
   KAFKA_3_4_1("kafka", "3.4.1"),
   KAFKA_3_9_2("kafka", "3.9.2"),
   /**
-   * Kafka 4.4.0, the latest clients and broker. The command-line tools are from 4.3.1, the latest
-   * that were published.
+   * Kafka 4.4.0, the latest release of the clients and the broker. Its command-line tools were not
+   * published, so those of 4.3.1 are used.
    */
   KAFKA_4_4_0("kafka", "4.4.0"),
   /** Kafka Streams, with the client library of the same release. */
@@ -46,7 +46,8 @@ public enum ApacheRelease {
   STREAMS_3_9_2("streams", "3.9.2"),
   STREAMS_4_4_0("streams", "4.4.0"),
   /**
-   * Kafka Connect, with its file connectors and MirrorMaker 2. The 4.4.0 jars were not published.
+   * Kafka Connect, with its file connectors and MirrorMaker 2. The newest tested release is 4.3.1,
+   * because the Connect jars of 4.4.0 were not published.
    */
   CONNECT_2_7_2("connect", "2.7.2"),
   CONNECT_3_4_1("connect", "3.4.1"),
@@ -183,9 +184,9 @@ public enum ApacheRelease {
     flags.add("-Dlog4j2.disableJmx=true");
     flags.add("-Dzookeeper.jmx.log4j.disable=true");
     if (this == ZOOKEEPER_3_4_14) {
-      // ZOOKEEPER-3779: the 3.4.14 client parses the host name from InetSocketAddress.toString(),
-      // which ends in "/<unresolved>" since JDK 14. A hosts file with such names lets the
-      // unmodified jar work.
+      // Work around ZOOKEEPER-3779 with a hosts file. The 3.4.14 client takes the host name from
+      // InetSocketAddress.toString(), which since JDK 14 ends in "/<unresolved>". The hosts file
+      // resolves names with that suffix, so the client jar works unmodified.
       flags.add("-Djdk.net.hosts.file=" + TestResourceLocator.file("hosts-zookeeper-3.4.14"));
     }
     return flags;

@@ -267,8 +267,8 @@ public final class ApacheServerLauncher {
                 "zookeeper.connect=" + zooKeeperConnect,
                 "zookeeper.connection.timeout.ms=18000",
                 "offsets.topic.replication.factor=1",
-                // The default of 50 partitions would delay the first group request while their
-                // directories are created.
+                // Use 5 partitions for __consumer_offsets. Creating the directories for the default
+                // 50 would delay the first group request.
                 "offsets.topic.num.partitions=5",
                 "transaction.state.log.replication.factor=1",
                 "transaction.state.log.min.isr=1",

@@ -28,7 +28,9 @@ public final class BinScriptsFixture {
     this.home = home;
   }
 
-  /** Creates an installation in an empty directory. */
+  /**
+   * Creates a Castellan installation for testing the {@code bin} scripts, in an empty directory.
+   */
   public static BinScriptsFixture create(Path home) {
     try {
       Path bin = Files.createDirectory(home.resolve("bin"));
@@ -45,8 +47,9 @@ public final class BinScriptsFixture {
       writeJar(target.resolve("castellan-server.jar"));
       writeJar(build.resolve("castellan-server.jar"));
       Files.writeString(build.resolve("version"), BUILD + "\n");
-      // Create the marker file for a failed class data sharing (CDS) archive, because the JVM
-      // cannot archive classes that are loaded from directories.
+      // Create the marker file that tells the start script not to try building a class data sharing
+      // (CDS) archive. The attempt would fail, because the JVM cannot archive classes that are
+      // loaded from directories.
       String java = Runtime.version().toString().replaceAll("[^0-9A-Za-z.]", "_");
       Files.createFile(build.resolve("classes-" + java + ".jsa.failed"));
       Files.writeString(target.resolve("dist").resolve("current"), BUILD + "\n");

@@ -110,8 +110,9 @@ public final class BlackholeProxy implements AutoCloseable {
   }
 
   /**
-   * Connects to the target, retrying for a while if it is not listening yet. The client's
-   * connection has already been accepted, so it can no longer be refused.
+   * Connects to the proxy's target, retrying for a while if the target is not listening yet. The
+   * proxy retries because it has already accepted the client's connection and cannot pass a refusal
+   * on to the client.
    */
   private Socket connectToTarget() throws IOException {
     long untilNanos = System.nanoTime() + CONNECT_RETRY_TIMEOUT_NANOS;

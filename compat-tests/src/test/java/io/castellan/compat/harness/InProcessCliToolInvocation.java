@@ -215,8 +215,8 @@ final class InProcessCliToolInvocation {
   }
 
   /**
-   * A standard input that returns one line per read, so that a read shows that the tool has
-   * finished the previous line.
+   * A standard input for a tool that delivers one line per read call. The next read call then shows
+   * that the tool has finished processing the previous line.
    */
   private final class LineByLineInput extends InputStream {
     private final Iterator<String> lines;

@@ -37,7 +37,10 @@ public final class PortAllocator {
     throw new IllegalStateException("No free port between " + FIRST_PORT + " and " + PORT_LIMIT);
   }
 
-  /** Returns an offset that, added to each of the given ports, yields unused ports. */
+  /**
+   * Returns a number that can be added to each of the given ports so that all of the resulting
+   * ports are unused.
+   */
   public static int offset(int... ports) {
     IntSummaryStatistics range = Arrays.stream(ports).summaryStatistics();
     for (int attempt = 0; attempt < 1_000; attempt++) {

@@ -46,8 +46,8 @@ public interface ReadinessProbe {
         if (versions.readShort() != 0) {
           return false;
         }
-        // Request no topics and no auto-creation. The response starts with the throttle time and
-        // the broker count.
+        // Send a Metadata request with no topics and with auto-creation off. The response starts
+        // with the throttle time and the broker count.
         DataInputStream metadata = call(socket, (short) 3, (short) 4, new byte[] {0, 0, 0, 0, 0});
         metadata.readInt();
         return metadata.readInt() > 0;

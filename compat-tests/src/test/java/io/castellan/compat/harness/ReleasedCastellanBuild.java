@@ -38,8 +38,8 @@ public record ReleasedCastellanBuild(String commit) {
     Path classes = directory.resolve("classes");
     try {
       Files.createDirectories(directory);
-      // The monitor excludes other threads in this JVM, and the file lock excludes the other test
-      // JVM.
+      // Only one caller may compile the release. The synchronized block excludes other threads in
+      // this JVM, and the file lock excludes test JVMs that run in parallel.
       synchronized (ReleasedCastellanBuild.class) {
         try (FileChannel file =
                 FileChannel.open(
@@ -120,8 +120,8 @@ public record ReleasedCastellanBuild(String commit) {
               .filter(name -> name.endsWith(".java"))
               .toList());
     }
-    // Compile the classes into the server module's resource directory, so that one class path entry
-    // holds both. No other module has resources.
+    // Compile into the server module's resource directory, so that one class path entry holds both
+    // the classes and the resources. No other module has resources.
     Path classes = work.resolve("server/src/main/resources");
     runJdkTool(
         work,

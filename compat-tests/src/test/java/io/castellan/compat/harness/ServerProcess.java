@@ -114,7 +114,8 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Makes an unexpected exit, or an unexpected error in the output, fail the test.
+   * Enables a check that fails the test if this process exits unexpectedly or logs an unexpected
+   * error.
    *
    * @return this process
    */

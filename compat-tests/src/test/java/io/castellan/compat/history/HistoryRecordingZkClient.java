@@ -64,7 +64,10 @@ final class HistoryRecordingZkClient implements Runnable {
     endSession();
   }
 
-  /** Closes the session, so that its expiry does not cause an unrecorded write later. */
+  /**
+   * Closes the session explicitly. If it expired later instead, that would cause a write that is
+   * missing from the recorded history.
+   */
   private void endSession() {
     try {
       if (!session.isConnected()) {

@@ -17,7 +17,7 @@ record RecordedZkOperation(
     long endNanos,
     long zxid,
     long seenZxid) {
-  /** The end time of an operation that received no response. */
+  /** The placeholder that is stored as an operation's end time if no response arrived. */
   static final long NO_RESPONSE = Long.MAX_VALUE;
 
   enum Kind {

@@ -105,8 +105,8 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
   }
 
   /**
-   * Checks the histories for consistency, and against the final state of the znodes. Call it after
-   * {@link #stop}.
+   * Checks that the operations recorded by all clients are linearizable and agree with the final
+   * state of the znodes. Call it after {@link #stop}.
    *
    * @throws AssertionError describing the first violation
    */

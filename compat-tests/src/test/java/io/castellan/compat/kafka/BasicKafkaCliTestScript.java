@@ -30,7 +30,10 @@ final class BasicKafkaCliTestScript {
     prefix = "v" + recorder.release().version().replace('.', '-');
   }
 
-  /** Runs all commands of the scenario. */
+  /**
+   * Runs the Kafka command-line tools to manage topics and configs, produce and consume, and
+   * records their output.
+   */
   static void run(KafkaCliTranscriptRecorder recorder) {
     BasicKafkaCliTestScript scenario = new BasicKafkaCliTestScript(recorder);
     scenario.manageTopics();

@@ -47,7 +47,8 @@ class BrokerCrashDurabilityTest {
         assertNoRecordLost(client, directory, acknowledged, round);
       }
       for (int round = 0; round < ROUNDS; round++) {
-        // The records of every round must still be present after all later kills.
+        // Check the records of every round again, because a later kill must not lose records from
+        // an earlier round.
         assertNoRecordLost(client, directory, acknowledged, round);
       }
     }
@@ -59,14 +60,14 @@ class BrokerCrashDurabilityTest {
    */
   @Test
   void keepsEveryAcknowledgedRecordOfRecreatedTopic(@TempDir Path directory) {
-    // Checkpoint log start offsets every second, so that a checkpoint is written for most of the
-    // topics that are created and deleted under the same name.
+    // The test repeatedly deletes and re-creates one topic. Checkpoint log start offsets every
+    // second, so that most incarnations of the topic get a checkpoint.
     List<String> brokerConfig = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       for (int round = 0; round < ROUNDS; round++) {
-        // The client cycles through five steps from topic creation to deletion. Each round kills
-        // the broker at a different one of them.
+        // The client repeats five steps, from creating the topic to deleting it. Each test round
+        // kills the broker during a different step.
         int killAt = 52 + 7 * round;
         List<String> acknowledged;
         try (ZkAndBrokerProcesses servers =
@@ -139,7 +140,10 @@ class BrokerCrashDurabilityTest {
     return run.lines();
   }
 
-  /** Restarts the server and returns the round's records as {@code partition offset value}. */
+  /**
+   * Restarts the broker and returns the records that were written in the given test round, each as
+   * {@code partition offset value}.
+   */
   private static Set<String> stored(ApacheCliToolRunner client, Path directory, int round) {
     try (ZkAndBrokerProcesses servers = ZkAndBrokerProcesses.castellan(directory, List.of())) {
       CliToolResult run =
@@ -154,8 +158,9 @@ class BrokerCrashDurabilityTest {
   }
 
   /**
-   * Extracts which re-creation of the topic a record belongs to, from a line of the form {@code
-   * partition offset run-1-topic-record}.
+   * Returns the part of a record's value that identifies the incarnation of the topic, which is
+   * repeatedly deleted and re-created. The input line has the form {@code partition offset
+   * run-1-topic-record}.
    */
   private static String topicIncarnation(String line) {
     return line.substring(line.lastIndexOf(' ') + 1, line.lastIndexOf('-'));

@@ -33,8 +33,8 @@ class BrokerFailoverTest {
           "offsets.topic.num.partitions=3");
 
   /**
-   * The implementation of each broker (O for Castellan, S for Apache Kafka), and the lowest broker
-   * id that may be killed.
+   * The cluster layouts to test. Each has a string with one letter per broker (O for Castellan, S
+   * for Apache Kafka), and the lowest broker id that the test may kill.
    */
   enum ClusterLayout {
     ALL_CASTELLAN("OOO", 0),
@@ -53,8 +53,9 @@ class BrokerFailoverTest {
   }
 
   /**
-   * Returns every layout if {@code castellan.matrix=full} is set, and otherwise only the layout
-   * with three Castellan brokers.
+   * Returns the cluster layouts to test. By default, the only layout is three Castellan brokers.
+   * With {@code castellan.matrix=full}, the layouts that include Apache Kafka brokers are tested
+   * too.
    */
   static List<ClusterLayout> layouts() {
     return CompatibilityMatrix.isFull()

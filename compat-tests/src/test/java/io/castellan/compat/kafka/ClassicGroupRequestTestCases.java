@@ -26,7 +26,8 @@ import java.util.regex.Pattern;
  * with its own groups. Round n sends each request in version n, or in the nearest supported
  * version.
  */
-// a response is null only if the broker closes the connection, which these scenarios do not expect
+// NullAway is suppressed because a response is null only if the broker closes the connection, which
+// these test cases do not expect.
 @SuppressWarnings("NullAway")
 final class ClassicGroupRequestTestCases implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -38,7 +39,10 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
   private final Map<String, Uuid> topics = new HashMap<>();
   private final ApiResponseTranscript table = new ApiResponseTranscript();
 
-  /** Stable aliases for the generated member ids, in order of first appearance in a round. */
+  /**
+   * Maps each broker-generated member id to an alias that is the same on every run. Aliases are
+   * assigned in the order in which the ids first appear.
+   */
   private final Map<String, String> memberAliases = new HashMap<>();
 
   private final boolean groupMaxSizeIsThree;
@@ -91,8 +95,9 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
     oneMember();
     twoMembers();
     if (groupMaxSizeIsThree && versions.applyAsInt(ApiKey.JOIN_GROUP) < 4) {
-      // The group.max.size scenario runs only before JoinGroup v4. From v4 on, a new member is
-      // pending until it rejoins with its assigned member id, which delays the rebalance.
+      // Test group.max.size only with JoinGroup versions before 4. From v4 on, a new member stays
+      // pending until it rejoins with its assigned member id, and that would delay the rebalance in
+      // this test.
       groupAtMaxSize();
     }
     if (versions.applyAsInt(ApiKey.JOIN_GROUP) >= FIRST_STATIC_MEMBERSHIP_VERSION) {
@@ -192,8 +197,8 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
     record("no group, leave", nonMember.withMemberId("m").leave());
     record("no group, delete before it has offsets", nonMember.delete());
     if (versions.applyAsInt(ApiKey.OFFSET_COMMIT) == 0) {
-      // OffsetCommit v0 stores offsets in ZooKeeper, where the group's znode would have an empty
-      // name
+      // skip the rest for OffsetCommit v0: it stores offsets in ZooKeeper, where the empty group id
+      // would need a znode with an empty name
       return;
     }
     record("no group, commit", nonMember.commit());
@@ -319,9 +324,9 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
   }
 
   /**
-   * Records the response to a JoinGroup that is expected to be rejected. If the broker assigned a
-   * member id with MEMBER_ID_REQUIRED, that member leaves again, because the group would otherwise
-   * wait for it to join.
+   * Records the response to a JoinGroup that is expected to be rejected. If the response is
+   * MEMBER_ID_REQUIRED, this method sends LeaveGroup for the assigned member id, because the group
+   * would otherwise wait for that member to join.
    */
   private void recordRejectedJoin(
       String label, RawClassicGroupClient other, JoinGroup.Response response) throws IOException {
@@ -412,8 +417,8 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
     third.beginJoin();
     Await.until(
         "three members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 3);
-    // Only members that await a JoinGroup response count toward group.max.size, so a fourth member
-    // fits until the first member rejoins.
+    // During a rebalance, only members that await a JoinGroup response count toward group.max.size,
+    // which is 3. The first member has not rejoined yet, so the broker accepts a fourth.
     fourth.beginJoin();
     Await.until(
         "four members", TIMEOUT, () -> first.describe().groups().get(0).members().size() == 4);
@@ -468,7 +473,10 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
 
   // The following methods sort response fields whose order is unspecified.
 
-  /** Sorts the members, which the leader receives in no particular order. */
+  /**
+   * Sorts the members in a JoinGroup response, because the group leader receives them in no
+   * particular order.
+   */
   private static JoinGroup.Response withSortedMembers(JoinGroup.Response response) {
     return new JoinGroup.Response(
         response.throttleTimeMs(),

@@ -79,8 +79,8 @@ class CompactionParityTest {
   }
 
   /**
-   * Covers message formats v0 and v1, which operators kept for old consumers and which only brokers
-   * before 3.0 can write.
+   * Tests compaction of message formats v0 and v1. Operators kept these formats to support old
+   * consumers, and only brokers before Kafka 3.0 can write them.
    */
   @ParameterizedTest
   @ValueSource(strings = {"0.9.0", "0.10.2"})
@@ -153,8 +153,8 @@ class CompactionParityTest {
   }
 
   /**
-   * Returns the log's contents after one cleaner pass, and after a second pass in which every
-   * delete horizon has passed.
+   * Compacts the log twice and returns its contents after each cleaner pass. By the second pass,
+   * every batch's delete horizon has expired.
    */
   private static List<List<String>> compactTwice(
       BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory) throws Exception {

@@ -25,7 +25,7 @@ final class ConfigsCliTestScript {
   }
 
   /**
-   * Runs all commands of the scenario.
+   * Runs all kafka-configs commands of this test script and records their output.
    *
    * @param providerDirectory a directory for the config provider's files
    */

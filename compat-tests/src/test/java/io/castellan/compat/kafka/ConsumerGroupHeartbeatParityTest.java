@@ -135,8 +135,8 @@ class ConsumerGroupHeartbeatParityTest {
         recorder
             .heartbeat("the first member rejoins", Member.of("g", "a", 0).subscribedTo(topics))
             .memberEpoch();
-    // Repeat the heartbeat because Apache Kafka waits a second between assignments, while Castellan
-    // assigns small groups immediately.
+    // Repeat the heartbeat until the member epoch advances. Apache Kafka waits a second between
+    // computing assignments, whereas Castellan assigns small groups immediately.
     recorder.heartbeatUntil(
         "the second member joins",
         Member.of("g", "b", 0).subscribedTo(topics),
@@ -193,8 +193,8 @@ class ConsumerGroupHeartbeatParityTest {
   }
 
   /**
-   * Sends TxnOffsetCommit for a member of the KIP-848 group named {@code o}, with several member
-   * epochs. Version 6 is the first that returns member epoch errors.
+   * Sends TxnOffsetCommit requests with several member epochs for one member of a KIP-848 group.
+   * TxnOffsetCommit v6 is the first version that returns member epoch errors.
    */
   private static void transactionalOffsets(
       ConsumerHeartbeatTranscriptClient recorder, RawKafkaConnection connection, Uuid topic)

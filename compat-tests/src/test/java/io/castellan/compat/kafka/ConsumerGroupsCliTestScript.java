@@ -36,7 +36,7 @@ final class ConsumerGroupsCliTestScript {
   }
 
   /**
-   * Runs all commands of the scenario.
+   * Runs all kafka-consumer-groups commands of this test script and records their output.
    *
    * @param directory an empty directory for temporary files
    * @param consumerConfigs the config of the groups' consumers
@@ -62,8 +62,8 @@ final class ConsumerGroupsCliTestScript {
     try (ConsumerProcessLauncher consumers =
         new ConsumerProcessLauncher(recorder.bootstrap(), topic, group, directory)) {
       ConsumerTestJournalReader journals = new ConsumerTestJournalReader(directory);
-      // Either member may get two of the three partitions, so both use the same client id to keep
-      // the tool's output deterministic.
+      // Give both members the same client id. Which member gets two of the three partitions varies
+      // between runs, and equal ids keep the tool's output the same either way.
       consumers.join(
           recorder.release(),
           "two",

@@ -148,7 +148,7 @@ class ConsumerOffsetsTopicCompatTest {
       this.journalLengths = journals.lengths();
     }
 
-    /** Starts two more members in one process. */
+    /** Adds two members to the consumer group, both running in one new process. */
     void join(String name, String config) {
       consumers.join(ApacheRelease.KAFKA_4_4_0, name, 2, config);
     }
@@ -164,8 +164,8 @@ class ConsumerOffsetsTopicCompatTest {
     }
 
     /**
-     * Waits until all records are read and committed, and asserts that no member started before the
-     * previously committed offsets.
+     * Waits until the group has read and committed all records. Asserts that no member began
+     * reading a partition below its previously committed offset.
      */
     void awaitRead(int count) {
       Await.until(

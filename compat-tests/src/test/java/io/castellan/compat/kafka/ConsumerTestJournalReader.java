@@ -45,8 +45,8 @@ final class ConsumerTestJournalReader {
   }
 
   /**
-   * Returns whether exactly this many members have partitions and each partition has exactly one
-   * owner.
+   * Returns whether exactly {@code members} members have an assignment, and each partition has
+   * exactly one owner.
    */
   boolean isFullyAssigned(int members, int partitions) {
     Map<String, Set<Integer>> assignments = assignments();
@@ -63,7 +63,7 @@ final class ConsumerTestJournalReader {
     return read.size();
   }
 
-  /** Returns whether the acknowledged commits add up to the given number of records. */
+  /** Returns whether the committed offsets of all partitions add up to {@code count}. */
   boolean isCommitted(int count) {
     return committed().values().stream().mapToLong(offset -> offset).sum() == count;
   }
@@ -86,8 +86,8 @@ final class ConsumerTestJournalReader {
   }
 
   /**
-   * Returns the partition and offset at which a member started reading, for every such start in the
-   * journal files.
+   * Returns the partition and offset of every journal entry that records a consumer starting to
+   * read a newly assigned partition.
    *
    * @param skipped the number of lines to ignore at the beginning of each journal file
    */
@@ -106,7 +106,10 @@ final class ConsumerTestJournalReader {
     return starts;
   }
 
-  /** Returns the current number of lines in each journal. */
+  /**
+   * Returns the current number of lines in each of the journal files in which the test consumers
+   * record their progress.
+   */
   Map<Path, Integer> lengths() {
     Map<Path, Integer> lengths = new HashMap<>();
     journals().forEach(journal -> lengths.put(journal, lines(journal).size()));
@@ -141,7 +144,10 @@ final class ConsumerTestJournalReader {
     }
   }
 
-  /** Returns the journal's complete lines. The last line may still be being written. */
+  /**
+   * Returns the complete lines of a test consumer's journal file. An incomplete last line is left
+   * out, because the consumer may still be writing it.
+   */
   private static List<String> lines(Path journal) {
     try {
       String text = Files.readString(journal);

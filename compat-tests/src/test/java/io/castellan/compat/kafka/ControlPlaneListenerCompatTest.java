@@ -47,8 +47,8 @@ class ControlPlaneListenerCompatTest {
           "inter.broker.listener.name=BROKERS");
 
   /**
-   * Whether a broker lacks the control plane listener, only opens it, or also names it in {@code
-   * control.plane.listener.name}.
+   * How a broker's control plane listener is configured: not at all, only in {@code listeners}, or
+   * also in {@code control.plane.listener.name}.
    */
   enum ListenerSetup {
     NONE,
@@ -186,8 +186,8 @@ class ControlPlaneListenerCompatTest {
   }
 
   /**
-   * Creates a topic, restarts a follower and deletes the topic, so that both the controller and the
-   * leader send requests.
+   * Creates a topic, restarts a follower and deletes the topic. This makes the controller send
+   * requests to the brokers, and the partition leader send requests to the controller.
    */
   private static void runTopicLifecycle(
       MixedApacheCastellanKafkaCluster cluster, Runnable startFollower) {

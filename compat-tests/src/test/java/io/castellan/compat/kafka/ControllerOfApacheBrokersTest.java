@@ -38,8 +38,8 @@ class ControllerOfApacheBrokersTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /**
-   * Replicates the offsets topic so that groups survive a broker failure, and checkpoints high
-   * watermarks only once, at startup.
+   * The brokers' config. The offsets topic is replicated so that groups survive a broker failure.
+   * The long checkpoint interval makes brokers checkpoint high watermarks only once, at startup.
    */
   private static final List<String> BROKER_CONFIG =
       List.of(
@@ -48,8 +48,9 @@ class ControllerOfApacheBrokersTest {
           "replica.high.watermark.checkpoint.interval.ms=600000");
 
   /**
-   * Returns the inter-broker protocol versions to test. Older protocols use other versions of all
-   * controller requests, and their leaders write the ISR to ZooKeeper themselves.
+   * Returns the inter-broker protocol versions to test. With the older ones, the controller sends
+   * older versions of all its requests, and partition leaders write the ISR to ZooKeeper
+   * themselves.
    */
   static List<String> protocols() {
     return CompatibilityMatrix.isFull() ? List.of("3.4", "2.3", "0.11.0") : List.of("3.4");
@@ -61,8 +62,8 @@ class ControllerOfApacheBrokersTest {
       throws IOException {
     List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);
     if (!protocol.equals("3.4")) {
-      // for 3.4, Castellan detects the inter-broker protocol version without
-      // inter.broker.protocol.version
+      // set inter.broker.protocol.version only for the older protocols; with 3.4, Castellan must
+      // detect the version by itself
       brokerConfig.add("inter.broker.protocol.version=" + protocol);
     }
     int port = PortAllocator.free();
@@ -154,10 +155,10 @@ class ControllerOfApacheBrokersTest {
   }
 
   /**
-   * Asserts that the broker's high watermark checkpoint lists all of its partitions. Apache Kafka
-   * checkpoints only the partitions in the first LeaderAndIsr request, and resets the high
-   * watermarks of all others to 0. The controller must therefore not send a leaderless partition
-   * ahead of the rest.
+   * Asserts that the broker's high watermark checkpoint lists all of its partitions. An Apache
+   * Kafka broker checkpoints only the partitions in the first LeaderAndIsr request that it
+   * receives, and resets the high watermarks of all others to 0. The controller must therefore not
+   * start with a LeaderAndIsr request that contains only a leaderless partition.
    */
   private static void assertKeepsHighWatermarks(Path directory) {
     Path file = directory.resolve("logs").resolve("replication-offset-checkpoint");

@@ -26,7 +26,10 @@ class CoordinatorFailoverCompatTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int FAILOVERS = CompatibilityMatrix.isFull() ? 6 : 1;
 
-  /** Enough records that the transactional client is still copying them at the last failover. */
+  /**
+   * The number of records to copy. It is large enough that the transactional client is still
+   * copying when the last coordinator failover happens.
+   */
   private static final int RECORDS = CompatibilityMatrix.isFull() ? 60_000 : 3_000;
 
   private static final List<String> BROKER_CONFIG =

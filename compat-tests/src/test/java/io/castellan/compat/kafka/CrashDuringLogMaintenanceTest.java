@@ -49,7 +49,10 @@ class CrashDuringLogMaintenanceTest {
         JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
-  /** Kills the broker both while cleaned segments are written and while they are swapped in. */
+  /**
+   * Kills the broker at two points of compaction: while the cleaner writes new segments, and while
+   * it swaps them in for the old ones.
+   */
   @Test
   void latestRecordOfEachKeySurvivesCrashDuringCompaction() throws Exception {
     String[] aggressiveCleanerConfig = {
@@ -76,8 +79,8 @@ class CrashDuringLogMaintenanceTest {
   }
 
   /**
-   * Kills the broker both while the future log is being copied and just after it has replaced the
-   * current log.
+   * Kills the broker at two points of a log directory move: while the future log is being copied,
+   * and just after the future log has replaced the current log.
    */
   @Test
   void everyRecordSurvivesCrashDuringLogDirMove() throws Exception {
@@ -113,8 +116,8 @@ class CrashDuringLogMaintenanceTest {
   }
 
   /**
-   * Waits until only one copy of the log remains. An interrupted move resumes by itself, and a
-   * duplicate log is deleted.
+   * Waits until the partition's log exists in only one log directory. After a crash, the broker
+   * resumes an interrupted move between directories or deletes the duplicate log.
    */
   private static void awaitOneLog(Path a, Path b) {
     Await.until(

@@ -9,7 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Sends DescribeConfigs requests for topics and brokers, and records the responses. */
-// a response is null only if the broker closes the connection, which these scenarios do not expect
+// NullAway is suppressed because a response is null only if the broker closes the connection, which
+// these test cases do not expect.
 @SuppressWarnings("NullAway")
 final class DescribeConfigsTestCases {
   private static final byte TOPIC = 2;
@@ -60,14 +61,15 @@ final class DescribeConfigsTestCases {
         .map(String::valueOf)
         .sorted()
         .forEach(entry -> description.append("\n    ").append(entry));
-    // Ignore isDefault, which 3.9.2 sets to false for every value; only later API versions report
-    // defaults.
+    // Leave isDefault out of the comparison. Apache Kafka 3.9.2 sets it to false for every config,
+    // and reports defaults only in later DescribeConfigs versions.
     String text = description.toString().replaceAll("isDefault=\\w+, ", "");
     table.add("DescribeConfigs, " + scenario, version, text);
   }
 
   /**
-   * Describes a resource without documentation strings, whose wording differs between the servers.
+   * Sends DescribeConfigs for one resource. It does not request documentation strings, because
+   * their wording differs between Apache Kafka and Castellan.
    */
   private DescribeConfigs.Response.Result describeConfigs(
       int version, byte type, String name, @Nullable List<String> keys) throws IOException {

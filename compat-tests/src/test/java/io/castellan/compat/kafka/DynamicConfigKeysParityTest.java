@@ -52,7 +52,7 @@ class DynamicConfigKeysParityTest {
         new URLClassLoader(jars.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
       thread.setContextClassLoader(loader);
       Class<?> type = loader.loadClass(className);
-      // A Scala object is a singleton stored in MODULE$.
+      // If the class is a Scala object, get its singleton instance from the static MODULE$ field.
       Object instance = className.endsWith("$") ? type.getField("MODULE$").get(null) : null;
       Map<?, ?> modes = (Map<?, ?>) type.getMethod("dynamicConfigUpdateModes").invoke(instance);
       Map<String, String> copy = new TreeMap<>();

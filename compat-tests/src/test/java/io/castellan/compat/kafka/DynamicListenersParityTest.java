@@ -25,10 +25,10 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests that a listener can be added, advertised and removed on a running broker and survives a
- * restart, as in Apache Kafka, while a producer on another listener loses nothing. Runs only with
- * {@code castellan.matrix=full}, because the server module has its own dynamic listener tests,
- * which run in every build.
+ * Tests that a listener can be added, advertised and removed on a running broker, as in Apache
+ * Kafka. The added listener must survive a restart, and a producer on another listener must lose no
+ * records. This test runs only with {@code castellan.matrix=full}, because the server module's own
+ * dynamic listener tests run in every build.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -129,7 +129,7 @@ class DynamicListenersParityTest {
         }
       }
     }
-    // The wording of validation errors differs, so it is not compared.
+    // Mask the text of validation errors, because Castellan and Apache Kafka word them differently.
     return (recorder.transcript() + externalRecorder.transcript())
         .replaceAll("(InvalidRequestException: ).*", "$1...");
   }
@@ -140,8 +140,8 @@ class DynamicListenersParityTest {
     addConfig(recorder, "listeners=[" + bothListeners + ",NEW://127.0.0.1:1]");
     addConfig(recorder, "advertised.listeners=[" + bothListeners + ",NEW://127.0.0.1:1]");
     addConfig(recorder, "listener.security.protocol.map=[PLAINTEXT:SASL_PLAINTEXT,OUT:PLAINTEXT]");
-    // Unlike the invalid listener changes before it, this SASL mechanism change is accepted and
-    // takes effect on restart.
+    // This change of the SASL mechanism is valid, unlike the listener changes above. The broker
+    // accepts it and applies it on restart.
     addConfig(recorder, "listener.name.out.sasl.enabled.mechanisms=PLAIN");
   }
 

@@ -101,8 +101,9 @@ class EncryptedConfigCompatTest {
   }
 
   /**
-   * Waits until a TLS handshake with the given certificate succeeds. The broker then closes the
-   * connection on the invalid request.
+   * Waits until the broker presents the given certificate in a TLS handshake. The probe sends an
+   * invalid request after the handshake, and expects the broker to close the connection without a
+   * response.
    */
   private void awaitCertificate(SelfSignedKeyStore server, String description) {
     Path trust = SelfSignedKeyStore.writeTrustStore(files.resolve("trust.p12"), server);

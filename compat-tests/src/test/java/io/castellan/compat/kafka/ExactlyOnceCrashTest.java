@@ -26,22 +26,22 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 class ExactlyOnceCrashTest {
   /**
-   * With {@code castellan.matrix=full}, every fault is injected at every transaction step. The
-   * default build injects only the first three faults, once each.
+   * The number of faults to inject. With {@code castellan.matrix=full}, each kind of fault is
+   * injected at each step of a transaction. The default build injects only three faults.
    */
   private static final int FAULT_COUNT = CompatibilityMatrix.isFull() ? 12 : 3;
 
   private static final int RECORDS = 3_000;
 
   /**
-   * A producer epoch that is exceeded only if every transaction bumps the epoch (KIP-890). The test
-   * runs more transactions than this number, but restarts the producer fewer times.
+   * A producer epoch that the test exceeds only if every transaction bumps the epoch (KIP-890). The
+   * test runs more transactions than this threshold, but restarts the producer fewer times.
    */
   private static final int EPOCH_THRESHOLD = 50;
 
   /**
-   * The points at which a fault is injected: while a transaction ends, while it sends, and between
-   * two transactions.
+   * The client steps during which a fault is injected: ending a transaction, sending its records,
+   * and the gap between two transactions.
    */
   private static final List<String> STEPS = List.of("ending", "sending", "copied");
 
@@ -122,7 +122,8 @@ class ExactlyOnceCrashTest {
 
   @ParameterizedTest
   @MethodSource("clients")
-  void copiesExactlyOnceAcrossCrashes(Client client) throws Exception {
+  void transactionalClientCopiesTopicExactlyOnceDespiteClientAndBrokerCrashes(Client client)
+      throws Exception {
     TransactionalTopicCopierLauncher launcher = client.launcher();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(
@@ -170,7 +171,10 @@ class ExactlyOnceCrashTest {
     }
   }
 
-  /** Returns the producer epoch, which is high only if every transaction bumped it. */
+  /**
+   * Returns the current producer epoch of the test's transactional id. The epoch is high only if
+   * every transaction bumped it, as transaction version 2 does (KIP-890).
+   */
   private int epochOf(KafkaTestSetupClient testClient) {
     String text =
         testClient.run(

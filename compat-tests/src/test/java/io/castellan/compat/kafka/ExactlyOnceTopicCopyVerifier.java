@@ -30,8 +30,8 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
   private static final int PARTITIONS = 3;
 
   /**
-   * Number of records that the replacement client must copy to show progress, which is enough for
-   * several transactions.
+   * The number of records that a replacement client must copy before it counts as making progress.
+   * It is large enough to span several transactions.
    */
   private static final int RECORDS_AFTER_TAKEOVER = 200;
 
@@ -149,9 +149,9 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
   }
 
   /**
-   * Pauses the client, starts a replacement, and resumes the first one, whose transaction must then
-   * fail. The first client either learns that it is fenced or hangs in its library; the replacement
-   * must make progress either way.
+   * Pauses the running client and starts a replacement with the same transactional id. It then
+   * resumes the paused client, whose transaction must fail. That client either gets a fencing error
+   * or hangs inside its client library. In both cases the replacement must keep copying records.
    */
   void fencePausedClient() {
     Client paused = last();

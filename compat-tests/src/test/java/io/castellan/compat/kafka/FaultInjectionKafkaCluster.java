@@ -103,8 +103,8 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
           .filter(file -> !file.endsWith(".castellan_session"))
           .sorted(Comparator.reverseOrder())
           .map(Path::toFile)
-          // File.delete leaves non-empty directories in place, so the directory with the session
-          // file survives
+          // File.delete skips non-empty directories, so the directory that holds the stored
+          // ZooKeeper session file is kept.
           .forEach(File::delete);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

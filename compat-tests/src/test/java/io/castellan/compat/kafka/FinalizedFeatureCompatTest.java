@@ -42,7 +42,7 @@ class FinalizedFeatureCompatTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void transactionVersion2IsIncompatibleWithApacheBrokers(
+  void transactionVersion2CannotBeEnabledWhileApacheBrokerIsInCluster(
       ApacheRelease release, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =
@@ -81,8 +81,8 @@ class FinalizedFeatureCompatTest {
   }
 
   /**
-   * Asserts that an Apache broker exits with code 1. A 2.7 broker briefly listens before it checks
-   * the finalized features.
+   * Asserts that an Apache Kafka broker exits with code 1 at startup. A 2.7 broker may first appear
+   * to have started, because it opens its listener before it checks the finalized features.
    */
   private static void assertCannotStart(
       MixedApacheCastellanKafkaCluster cluster, ApacheRelease release) {

@@ -30,8 +30,8 @@ class HangingTransactionToolTest {
   private static final String TOPIC = "t";
 
   /**
-   * Disables partition verification, with which the broker would reject a transactional batch for a
-   * transaction that was never started.
+   * The config that disables transaction partition verification. With verification enabled, the
+   * broker would reject a transactional batch for a transaction that was never started.
    */
   private static final List<String> VERIFICATION_DISABLED =
       List.of("transaction.partition.verification.enable=false");
@@ -44,7 +44,7 @@ class HangingTransactionToolTest {
       List.of(HEADER, "t 0 7 0 -1 2 TIME 180", "aborted: ", HEADER, "{0=[value 0, value 1]}");
 
   @Test
-  void hangingTransactionIsLoggedFoundAndAborted() throws IOException {
+  void brokerLogsHangingTransactionAndTransactionsToolFindsAndAbortsIt() throws IOException {
     try (TempWorkspace workspace = new TempWorkspace("hanging");
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       if (CompatibilityMatrix.isFull()) {
@@ -74,8 +74,8 @@ class HangingTransactionToolTest {
   }
 
   /**
-   * Produces two plain records, then two transactional records with three-hour-old timestamps and
-   * no transaction.
+   * Creates a hanging transaction. It produces two ordinary records, then two transactional records
+   * with three-hour-old timestamps for a transaction that the coordinator never started.
    */
   private static void createHangingTransaction(
       ZkAndBrokerProcesses servers, KafkaTestSetupClient testClient) throws IOException {

@@ -22,9 +22,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the responses to idempotent producers that are unknown to the broker, send duplicates or
- * skip sequence numbers. They must match Apache Kafka 3.4.1; with {@code castellan.matrix=full},
- * the expected responses are also checked against that release. An unknown producer is accepted
- * (KIP-360) instead of getting {@code UNKNOWN_PRODUCER_ID} as before 2.5.
+ * skip sequence numbers. The responses must match those of Apache Kafka 3.4.1. With {@code
+ * castellan.matrix=full}, the test also runs against that release to confirm the expected
+ * responses. The broker accepts an unknown producer (KIP-360), whereas Kafka before 2.5 returned
+ * {@code UNKNOWN_PRODUCER_ID}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class IdempotentProducerParityTest {

@@ -34,7 +34,8 @@ final class Kafka4OnlyCliTestScript {
   }
 
   /**
-   * Runs all commands of the scenario.
+   * Runs the Kafka 4.x tools for client metrics, group configs, share groups, streams groups and
+   * features, and records their output.
    *
    * @param directory an empty directory for temporary files
    */
@@ -215,8 +216,9 @@ final class Kafka4OnlyCliTestScript {
   }
 
   /**
-   * Updates transaction.version, the only 4.4.0 feature that applies in ZooKeeper mode. Error
-   * messages follow 3.9.2 and are compared in {@link ConfigsCliTestScript}.
+   * Updates transaction.version with kafka-features.sh. It is the only Kafka 4.4.0 feature that
+   * applies in ZooKeeper mode. Castellan's error messages follow Kafka 3.9.2, so they are compared
+   * in {@link ConfigsCliTestScript} instead.
    */
   private void updateFeatures() {
     String level = "transaction.version SupportedMinVersion: 0 SupportedMaxVersion: 2";

@@ -34,8 +34,8 @@ final class KafkaCliTranscriptRecorder {
   private static final Pattern NUMBER = Pattern.compile("-?\\d[\\d.,:]*( \\d[\\d.:]*)?");
 
   /**
-   * Matches the eligible leader replica columns. They are empty on brokers that support them, and
-   * N/A on Apache Kafka in ZooKeeper mode.
+   * Matches the eligible leader replica (ELR) columns in the kafka-topics output. They are empty if
+   * the broker supports ELR, and N/A on Apache Kafka in ZooKeeper mode.
    */
   private static final Pattern ELIGIBLE_LEADER_REPLICAS =
       Pattern.compile("Elr:( N/A)?\\s+LastKnownElr:( N/A)?[ \\t]*");

@@ -275,7 +275,10 @@ class KafkaClientAuthCompatTest {
     }
   }
 
-  /** KIP-848 and share group (KIP-932) members use APIs that classic consumers never call. */
+  /**
+   * Members of KIP-848 groups and share groups (KIP-932) call APIs that classic consumers never
+   * use, so authorization is tested for each group type.
+   */
   @Test
   void readAclAllowsJoiningEveryGroupType() throws IOException {
     String login = login("PLAIN", "carol", "secret");
@@ -328,7 +331,7 @@ class KafkaClientAuthCompatTest {
 
   /** An operator, and not only a broker, may abort a hanging transaction (KIP-664). */
   @Test
-  void alterAclOnClusterResourceAllowsAbortingTransactions() throws IOException {
+  void abortingTransactionWithToolRequiresClusterAlterPermission() throws IOException {
     String dave = clientConfigFile("SASL_PLAINTEXT", login("PLAIN", "dave", "secret"));
     String operator = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
     String[] abort =
@@ -392,9 +395,9 @@ class KafkaClientAuthCompatTest {
   }
 
   /**
-   * Asserts that a client that logs in with a delegation token fails to create a token with the
-   * expected message. Uses a new JVM, because the client registers its SCRAM provider only once per
-   * JVM and later logins ignore tokens.
+   * Asserts that a client that logged in with a delegation token cannot create another token, and
+   * gets the expected error message. The client runs in a new JVM, because Kafka's client registers
+   * its SCRAM provider only once per JVM, and later logins in that JVM ignore tokens.
    */
   private static void assertTokenCreationRejected(String expectedMessage, String tokenConfig) {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {

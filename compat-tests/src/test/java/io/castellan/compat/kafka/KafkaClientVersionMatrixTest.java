@@ -118,8 +118,8 @@ class KafkaClientVersionMatrixTest {
   }
 
   /**
-   * Reads with the console consumer, the only interface that the 0.8 consumer shares with later
-   * releases.
+   * Reads the test topics with the console consumer, because the Kafka 0.8 consumer has no Java API
+   * in common with later releases.
    */
   private static List<String> readByConsole(ApacheCliToolRunner tools) {
     List<String> lines = new ArrayList<>();

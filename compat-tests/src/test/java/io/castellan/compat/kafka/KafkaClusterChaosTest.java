@@ -118,7 +118,7 @@ class KafkaClusterChaosTest {
         }
       }
       case REPLACE_DISK -> {
-        // kill all brokers, then restart the one with the empty disk first
+        // kill all brokers and wipe one broker's disk, then restart that broker before the others
         awaitInSync(cluster.cluster());
         for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
           cluster.kill(id);
@@ -164,7 +164,10 @@ class KafkaClusterChaosTest {
     }
   }
 
-  /** Sleeps for the fault's duration. There is no condition to wait for. */
+  /**
+   * Sleeps while an injected fault is active. A fixed sleep is used because the fault lasts for a
+   * chosen time, not until some condition holds.
+   */
   private static void sleep(int millis) {
     long deadlineNanos = System.nanoTime() + Duration.ofMillis(millis).toNanos();
     for (long now = System.nanoTime(); now < deadlineNanos; now = System.nanoTime()) {

@@ -60,7 +60,7 @@ class KafkaDataDirCompatTest {
   }
 
   @Test
-  void opensApacheDirectoriesAndApacheReopensThem(@TempDir Path directory) {
+  void castellanAndApacheKafkaReadEachOthersRecordsFromSameDataDirs(@TempDir Path directory) {
     createTopics(ZkAndBrokerProcesses::apache, directory);
     String written = fillAndList(ZkAndBrokerProcesses::apache, directory);
     assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
@@ -72,8 +72,8 @@ class KafkaDataDirCompatTest {
   }
 
   /**
-   * Returns the Apache releases to test. {@link #opensApacheDirectoriesAndApacheReopensThem}
-   * already covers 3.4.1 in the default build.
+   * Returns the Apache Kafka releases to test. The default build omits 3.4.1, because {@link
+   * #castellanAndApacheKafkaReadEachOthersRecordsFromSameDataDirs} already covers it.
    */
   static List<ApacheRelease> receivers() {
     return CompatibilityMatrix.isFull()
@@ -103,7 +103,7 @@ class KafkaDataDirCompatTest {
    */
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
-  void opensDirectoriesAfterUncleanShutdown(@TempDir Path directory) {
+  void castellanAndApacheRecoverEachOthersDataDirsAfterUncleanShutdown(@TempDir Path directory) {
     createTopics(ZkAndBrokerProcesses::apache, directory);
     String written = fillAndKill(ZkAndBrokerProcesses::apache, directory);
     assertEquals(written, list(ZkAndBrokerProcesses::castellan, directory));
@@ -118,7 +118,7 @@ class KafkaDataDirCompatTest {
    */
   @ParameterizedTest
   @CsvSource({"0.9.0, false", "0.9.0, true", "0.10.2, false", "0.10.2, true"})
-  void logsWithOldMessageFormatsMoveBetweenApacheAndCastellanInEveryCodec(
+  void castellanAndApacheReadEachOthersOldFormatLogsInEveryCompressionCodec(
       String format, boolean killed, @TempDir Path directory) {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     List<String> old = new ArrayList<>(BROKER_CONFIG);
@@ -153,8 +153,8 @@ class KafkaDataDirCompatTest {
   }
 
   /**
-   * Offsets in the message format from before 0.11 exist in clusters that never finished an upgrade
-   * from 0.10.
+   * A cluster that never finished its upgrade from Kafka 0.10 still stores committed offsets in
+   * message format v1, so Castellan must be able to load them.
    */
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
@@ -209,8 +209,8 @@ class KafkaDataDirCompatTest {
   }
 
   /**
-   * Kills both servers, then runs ZooKeeper until the broker's session expires, because no broker
-   * with that id can start before then.
+   * Kills the broker and ZooKeeper, then restarts ZooKeeper alone until the broker's session has
+   * expired. A broker with the same id cannot start until then.
    */
   private static void kill(ZkAndBrokerProcesses servers, Path directory) {
     servers.kafka().kill();

@@ -143,7 +143,10 @@ final class KafkaReleaseCliRunner {
         .out();
   }
 
-  /** Describes the offsets of an empty group. Tools before 0.10.2 print nothing. */
+  /**
+   * Returns the output of {@code kafka-consumer-groups --describe} for a group without members.
+   * Before Kafka 0.10.2, the tool prints nothing for such a group.
+   */
   String offsets(String group) {
     return run(
             ApacheCliTool.CONSUMER_GROUPS,

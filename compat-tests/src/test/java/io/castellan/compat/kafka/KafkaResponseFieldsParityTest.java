@@ -25,8 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Checks that every response field of every API version matches Apache Kafka, for Produce, Fetch,
- * the classic group APIs, the log APIs and DescribeConfigs.
+ * Checks that every field of Castellan's responses matches Apache Kafka's, in every API version. It
+ * covers Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords, DescribeLogDirs,
+ * DescribeConfigs and the classic group APIs.
  */
 @ExtendWith(ProcessLeakCheck.class)
 // the static fields are never null in a test, because the @BeforeAll method sets them
@@ -35,8 +36,8 @@ class KafkaResponseFieldsParityTest {
   private static final List<String> BROKER_CONFIG = List.of("group.max.size=3");
 
   /**
-   * The last round number, which is the highest version of any group API. Round n uses API version
-   * n; the default build runs only rounds 0, 5 and 10.
+   * The highest version of any group API. The test runs one round of group requests per version,
+   * from 0 up to this one. The default build runs only versions 0, 5 and 10.
    */
   private static final int ROUNDS = 10;
 
@@ -80,7 +81,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   @Test
-  void logApiResponsesMatchApacheKafka39() throws Exception {
+  void listOffsetsDeleteRecordsAndOtherLogResponsesMatchApacheKafka39() throws Exception {
     Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
     CliTranscriptAssertions.assertEqual(
         "? ", runLogScenarios(apache, supported), runLogScenarios(castellan, supported));
@@ -142,8 +143,8 @@ class KafkaResponseFieldsParityTest {
   }
 
   /**
-   * Removes the node endpoints, which 4.4.0 omits when the responding broker is the leader and
-   * 3.9.2 does not.
+   * Removes the node endpoints from a response transcript. If the responding broker is the
+   * partition leader, Kafka 4.4.0 omits them, whereas Kafka 3.9.2 includes them.
    */
   private static String withoutEndpoints(String transcript) {
     return transcript.replaceAll("nodeEndpoints=\\[NodeEndpoint\\[[^]]*\\]\\]", "nodeEndpoints=[]");
@@ -206,7 +207,7 @@ class KafkaResponseFieldsParityTest {
     }
   }
 
-  /** Runs scenarios with one API version. */
+  /** A set of test requests that can be sent with any given API version. */
   private interface VersionedScenario {
     void run(int version) throws IOException;
   }

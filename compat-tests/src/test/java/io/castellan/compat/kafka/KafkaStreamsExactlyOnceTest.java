@@ -25,8 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs a Kafka Streams word count while the application and the broker are killed. The counts of
- * each word must run from 1 to its number of occurrences, without gaps or duplicates.
+ * Runs a Kafka Streams word count while the application and the broker are killed. For each word,
+ * the emitted counts must be 1, 2, 3 and so on up to its number of occurrences, without gaps or
+ * duplicates.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class KafkaStreamsExactlyOnceTest {
@@ -34,8 +35,8 @@ class KafkaStreamsExactlyOnceTest {
   private static final String OUTPUT = "counts";
 
   /**
-   * Records per round, with two words each. There are enough that a kill comes before they are all
-   * processed.
+   * The number of two-word input records per test round. It is large enough that the test kills a
+   * process before all of them are processed.
    */
   private static final int RECORDS = CompatibilityMatrix.isFull() ? 20_000 : 5_000;
 

@@ -50,7 +50,10 @@ class KafkaZnodeLayoutParityTest {
           "controlled.shutdown.retry.backoff.ms=500",
           "offsets.topic.num.partitions=1");
 
-  /** Patterns for the lines that intentionally differ, each with the reason. */
+  /**
+   * Regular expressions for the lines of the znode dumps that intentionally differ between Apache
+   * Kafka and Castellan, each mapped to the reason.
+   */
   private static final Map<String, String> INTENDED_DIFFERENCES =
       Map.of(
           "castellan: /brokers/ids/\\d /features/.*",
@@ -63,7 +66,7 @@ class KafkaZnodeLayoutParityTest {
               + " that were never set");
 
   @Test
-  void castellanZnodesMatchThoseRecordedFromApacheKafka(@TempDir Path directory) throws Exception {
+  void castellanWritesSameZnodesAsApacheKafka(@TempDir Path directory) throws Exception {
     List<String> differences = differences(recorded(), dumpZnodes(directory, false));
     List<Pattern> intended = INTENDED_DIFFERENCES.keySet().stream().map(Pattern::compile).toList();
     assertEquals(
@@ -80,7 +83,8 @@ class KafkaZnodeLayoutParityTest {
 
   @Test
   @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
-  void recordedZnodesStillMatchThoseOfRealApacheKafka(@TempDir Path directory) throws Exception {
+  void expectedZnodesFileMatchesZnodesWrittenByApacheKafka(@TempDir Path directory)
+      throws Exception {
     List<String> apache = dumpZnodes(directory, true);
     Files.write(Path.of("target", RECORDING_FILE), apache);
     assertEquals(String.join("\n", recorded()), String.join("\n", apache));
@@ -135,7 +139,10 @@ class KafkaZnodeLayoutParityTest {
     }
   }
 
-  /** Performs every operation that writes to ZooKeeper and needs no authorizer. */
+  /**
+   * Performs every Kafka operation that makes the brokers write to ZooKeeper, except those that
+   * need an authorizer.
+   */
   private static void runWorkload(MixedApacheCastellanKafkaCluster cluster, boolean apache)
       throws IOException {
     for (String topic : List.of("kept", "moved", "gone")) {

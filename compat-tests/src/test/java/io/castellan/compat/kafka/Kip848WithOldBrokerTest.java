@@ -65,8 +65,8 @@ class Kip848WithOldBrokerTest {
   }
 
   /**
-   * Retries the join until it returns the expected error or succeeds, and asserts that the result
-   * is the expected one.
+   * Asserts that joining a KIP-848 group returns the expected error code. The join is retried while
+   * it fails with any other error.
    */
   private static void awaitJoinResult(
       MixedApacheCastellanKafkaCluster cluster, ErrorCode expected) {

@@ -29,7 +29,10 @@ class LargeConsumerGroupParityTest {
   private static final int EXTRA_MEMBERS = 100;
   private static final int PARTITIONS = 2000;
 
-  /** The time until the initial members were assigned, and the time of the following rebalance. */
+  /**
+   * How long the group took to assign partitions to its initial members, and how long it took to
+   * rebalance after more members joined.
+   */
   private record Durations(Duration initialJoin, Duration rebalance) {}
 
   @Test

@@ -37,7 +37,7 @@ final class LegacyGroupsCliTestScript {
   }
 
   /**
-   * Runs all commands of the scenario.
+   * Runs all kafka-consumer-groups commands of this test script and records their output.
    *
    * @param directory an empty directory for temporary files
    */
@@ -63,7 +63,8 @@ final class LegacyGroupsCliTestScript {
         new ConsumerProcessLauncher(recorder.bootstrap(), topic, group, directory)) {
       ConsumerTestJournalReader journals = new ConsumerTestJournalReader(directory);
       for (String member : MEMBERS) {
-        // one process per member, because these old consumers would block each other
+        // run each group member in its own process, because consumers of these old releases would
+        // block each other in a shared one
         consumers.join(recorder.release(), member, 1, "client.id=reader");
       }
       Await.until(

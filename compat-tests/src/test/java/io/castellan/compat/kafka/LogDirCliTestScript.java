@@ -30,7 +30,8 @@ final class LogDirCliTestScript {
   }
 
   /**
-   * Runs all commands of the scenario.
+   * Runs the Kafka tools that describe log directories, delete records and set log levels, and
+   * records their output.
    *
    * @param directory an empty directory for temporary files
    */
@@ -50,8 +51,8 @@ final class LogDirCliTestScript {
     recorder.run(LOG_DIRS, "--describe --topic-list " + topic);
     recorder.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list " + brokerId);
     if (recorder.release().isAtLeast(3, 0)) {
-      // Include a nonexistent broker only with tools from 3.0 on, because earlier tools retry for a
-      // minute.
+      // Describe the log directories of a nonexistent broker only with the tools of Kafka 3.0 and
+      // later, because earlier tools retry for a minute.
       recorder.run(LOG_DIRS, "--describe --topic-list " + topic + " --broker-list 77," + brokerId);
     }
     recorder.run(LOG_DIRS, "--describe --topic-list no-such-topic");

@@ -39,7 +39,7 @@ class LogDirFailureParityTest {
           + " failed to become leader or follower";
 
   @Test
-  void servesSameTopicsAsApacheKafka(@TempDir Path root) throws Exception {
+  void sameTopicsStayAvailableAsOnApacheKafkaWhenLogDirFails(@TempDir Path root) throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
@@ -68,7 +68,7 @@ class LogDirFailureParityTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void leadershipLeavesFailedLogDirUnderApacheOrCastellanController(
+  void apacheAndCastellanControllersMoveLeadershipAwayFromFailedLogDir(
       boolean castellanIsController, @TempDir Path root) throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     String a = Files.createDirectory(root.resolve("a")).toString();

@@ -141,9 +141,11 @@ class LogSegmentFilesParityTest {
   }
 
   /**
-   * Returns the MBean names with request, version and topic replaced by wildcards. Castellan serves
-   * newer requests than the Apache broker, and Apache Kafka loses the MBeans of a log that it has
-   * moved to another directory, and occasionally those of the directory.
+   * Returns the MBean names with their request, version and topic tags replaced by wildcards, so
+   * that the two brokers' names can be compared. The request and version tags differ because
+   * Castellan supports newer requests. The topic tags differ because Apache Kafka loses a log's
+   * MBeans after moving the log to another directory. It occasionally loses the directory's MBeans
+   * too.
    */
   private static Set<String> normalizedNames(Map<String, String> beans) {
     return beans.keySet().stream()
@@ -190,7 +192,10 @@ class LogSegmentFilesParityTest {
     }
   }
 
-  /** Returns the files of the logs with deterministic contents, from either log directory. */
+  /**
+   * Returns the files to compare from both log directories. Only partitions whose contents are
+   * deterministic are included.
+   */
   // getParent() is never null here, because every file is inside a log directory
   @SuppressWarnings("NullAway")
   private static SortedMap<String, Path> files(Path directory) throws IOException {
@@ -209,9 +214,10 @@ class LogSegmentFilesParityTest {
   }
 
   /**
-   * Returns whether a log's files are compared. The moved log is excluded because it is copied in
-   * different chunks and so has other segment boundaries. The log trimmed by DeleteRecords is
-   * excluded because Apache Kafka deletes its segments only at the next retention check.
+   * Returns whether a partition's log files are compared between the two brokers. The log that was
+   * moved to another directory is excluded, because the brokers copy it in different chunk sizes
+   * and so roll segments at different offsets. The log trimmed by DeleteRecords is excluded,
+   * because Apache Kafka deletes its segments only at the next retention check.
    */
   private static boolean isCompared(String log) {
     return log.matches("(files-(gzip|snappy|lz4|zstd)|changed|kept)-0");

@@ -38,8 +38,8 @@ class MetadataAfterBrokerRestartTest {
   @TempDir private Path directory;
 
   /**
-   * Starts a broker. The first one becomes the controller, from which the second must get its
-   * metadata.
+   * Starts a broker. The broker that starts first becomes the controller, so the second broker
+   * depends on it for metadata.
    */
   private ServerProcess start(int id, int port) {
     return CastellanProcessLauncher.kafka(
@@ -77,8 +77,8 @@ class MetadataAfterBrokerRestartTest {
   }
 
   /**
-   * Sends Metadata as the very first request, as soon as the port is open, so that the broker gets
-   * no extra time.
+   * Sends a Metadata request as soon as the broker's port accepts connections. No other request
+   * precedes it, so the broker has no extra time to load its metadata.
    */
   private String fetchMetadataOnceListening() {
     String[] result = new String[1];

@@ -42,8 +42,8 @@ class MirrorMakerTest {
   }
 
   /**
-   * Each topic must appear in the other cluster with the source cluster's name as prefix, along
-   * with its groups' offsets.
+   * MirrorMaker 2 must copy each topic and its consumer group offsets to the other cluster. The
+   * copied topic's name is prefixed with the source cluster's name.
    */
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#connect")
@@ -71,8 +71,8 @@ class MirrorMakerTest {
       ServerProcess mirror = startMirrorMaker2(release, mirrorDirectory, apache, castellan);
       try {
         awaitCopies(testClient, apache, castellan, 1);
-        // Newer MirrorMaker releases do not translate offsets of records copied before they
-        // started, so wait for the group offsets before the restart.
+        // Wait for the mirrored group offsets before restarting MirrorMaker. Newer releases do not
+        // translate the offsets of records that were copied before the MirrorMaker process started.
         awaitGroup(testClient, castellan, "apache.t");
         awaitGroup(testClient, apache, "castellan.t");
         mirror.kill();
@@ -94,8 +94,9 @@ class MirrorMakerTest {
   }
 
   /**
-   * Writes twice as many records as the first write did. Half of the values are new, so that their
-   * copies cannot be mistaken for duplicates of earlier records.
+   * Writes a second set of records to each cluster, twice as many as in the first set. Half of the
+   * values are new, so that their mirrored copies cannot be mistaken for duplicates of the first
+   * set.
    */
   private static void write(
       KafkaTestSetupClient testClient, Map<String, ZkAndBrokerProcesses> clusters) {
@@ -155,8 +156,8 @@ class MirrorMakerTest {
   }
 
   /**
-   * Waits until each partition of the copy has the source's records. A MirrorMaker that was killed
-   * may have duplicated some.
+   * Waits until each partition of the mirrored topic has all records of the source partition.
+   * Duplicates are allowed, because a MirrorMaker that was killed may copy records again.
    */
   private static void awaitCopy(
       KafkaTestSetupClient testClient,
@@ -192,7 +193,9 @@ class MirrorMakerTest {
     return distinct;
   }
 
-  /** Waits until the group has an offset for each partition of the copy. */
+  /**
+   * Waits until the consumer group has a committed offset for each partition of the mirrored topic.
+   */
   private static void awaitGroup(
       KafkaTestSetupClient testClient, ZkAndBrokerProcesses cluster, String copy) {
     Await.until(

@@ -61,8 +61,9 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a Castellan broker on its existing directory. The broker itself waits for the
-   * registration of a killed Apache broker to expire.
+   * Starts a Castellan broker on its existing directory. If a killed Apache broker is still
+   * registered in ZooKeeper with the same id, the Castellan broker waits for that registration to
+   * expire.
    */
   ServerProcess startCastellan(int id, String... extraConfig) {
     return register(

@@ -84,16 +84,16 @@ class MixedClientConsumerGroupTest {
       group.awaitAssigned(1);
       group.join(ApacheRelease.KAFKA_2_7_2, "second", 1, cooperative);
       group.awaitAssigned(2);
-      // Expect 18 partition starts: the first member started reading all 12 partitions, and the
-      // second member started the 6 that moved to it. The first member must not restart the 6 that
-      // it keeps.
+      // Expect 18 events in which a member starts reading a partition: 12 for the first member's
+      // initial assignment, and 6 for the partitions that moved to the second member. The 6
+      // partitions that the first member keeps must not be revoked and assigned again.
       assertEquals(12 + 6, group.journals.startCount());
     }
   }
 
   /** Upgrades the group from the classic protocol to KIP-848 and downgrades it again. */
   @Test
-  void groupMigratesProtocolWhileConsuming() throws Exception {
+  void groupSwitchesBetweenClassicAndConsumerProtocolsWhileMembersConsume() throws Exception {
     String consumerProtocol = "group.protocol=consumer";
     try (GroupFixture group = new GroupFixture(6);
         KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {

@@ -48,7 +48,8 @@ class MixedClusterBrokerFailoverTest {
   /**
    * The replica assignment of each partition. Brokers 0 and 1 run the same implementation
    * (Castellan or Apache Kafka) as the controller, and brokers 2 and 3 run the other. Brokers 1 and
-   * 2 each lead one follower of either implementation.
+   * 2 each lead two partitions: one with a Castellan follower and one with an Apache Kafka
+   * follower.
    */
   private static final List<List<Integer>> INITIAL_ASSIGNMENT =
       List.of(List.of(1, 0), List.of(1, 2), List.of(2, 1), List.of(2, 3));

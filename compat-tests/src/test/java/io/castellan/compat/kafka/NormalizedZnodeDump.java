@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Normalizes a Kafka cluster's znodes into lines that are equal for two clusters that went through
- * the same operations: one line per znode, and one per JSON value with its key path.
+ * Converts a Kafka cluster's znodes to normalized lines, so that two clusters that ran the same
+ * operations give the same lines. There is one line per znode, and one per JSON value with its key
+ * path.
  */
 final class NormalizedZnodeDump {
   private static final JsonFactory JSON = new JsonFactory();

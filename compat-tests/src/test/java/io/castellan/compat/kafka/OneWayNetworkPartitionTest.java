@@ -10,9 +10,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a one-way network failure in which a broker's responses to other brokers are dropped,
- * although it still receives their requests and its own requests succeed. The failure hits the
- * controller first and, with {@code castellan.matrix=full}, then another broker.
+ * Tests a one-way network failure that drops a broker's responses to other brokers. The broker
+ * still receives their requests, and its own requests succeed. The failure is first injected on the
+ * controller and, with {@code castellan.matrix=full}, then on another broker.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class OneWayNetworkPartitionTest {
@@ -30,7 +30,8 @@ class OneWayNetworkPartitionTest {
           producers.awaitMore(100);
           faultCluster.interBrokerProxy(isolated).dropResponses();
           cluster.awaitOnlyIsrMember("t", isolated);
-          // writes continue on the partitions that other brokers lead
+          // while this broker is isolated, writes must continue on the partitions that other
+          // brokers lead
           producers.awaitMore(100);
           faultCluster.interBrokerProxy(isolated).restore();
           cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Sends ListOffsets, OffsetForLeaderEpoch, DescribeLogDirs and DeleteRecords requests in every
  * version, and records the responses.
  */
-// a response is null only if the broker closes the connection, which these scenarios do not expect
+// NullAway is suppressed because a response is null only if the broker closes the connection, which
+// these test cases do not expect.
 @SuppressWarnings("NullAway")
 final class PartitionLogRequestTestCases {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -34,8 +35,8 @@ final class PartitionLogRequestTestCases {
   private static final int CONSUMER = -1;
 
   /**
-   * This constant and the following ones are partition numbers of the {@link #LOG} topic, named
-   * after the state of each partition's log.
+   * The partition of the {@link #LOG} topic that has several segments. The next constants are also
+   * partition numbers of that topic, each named after the state of its log.
    */
   private static final int SEGMENTS = 0;
 
@@ -63,7 +64,10 @@ final class PartitionLogRequestTestCases {
   private final RawKafkaConnection connection;
   private final ApiResponseTranscript table = new ApiResponseTranscript();
 
-  /** A wall-clock time at which the log had two segments. */
+  /**
+   * A wall-clock time, taken during test setup, at which the test partition's log had exactly two
+   * segments.
+   */
   private final long twoSegmentsTimeMs;
 
   PartitionLogRequestTestCases(RawKafkaConnection connection) throws IOException {
@@ -90,8 +94,8 @@ final class PartitionLogRequestTestCases {
   }
 
   /**
-   * Waits briefly so that files written before and after have different modification times, and
-   * returns the time.
+   * Returns a timestamp that separates files written before this call from files written after it.
+   * It waits briefly so that their modification times differ.
    */
   private static long awaitClockAdvance() {
     long startMs = System.currentTimeMillis();
@@ -337,7 +341,8 @@ final class PartitionLogRequestTestCases {
     List<String> descriptions = new ArrayList<>();
     for (DescribeLogDirs.Response.Result directory : response.results()) {
       for (DescribeLogDirs.Response.Topic topic : directory.topics()) {
-        if (TOPICS.containsKey(topic.name())) { // skip the topics of other scenarios
+        if (TOPICS.containsKey(topic.name())) {
+          // skip topics that other tests created on the same broker
           topic
               .partitions()
               .forEach(partitionInfo -> descriptions.add(topic.name() + partitionInfo));

@@ -21,22 +21,25 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends Produce and Fetch requests in many versions so that every field is used at least once. The
- * result is a table that lists, for each scenario, the complete response and the versions that
- * returned it.
+ * Sends Produce and Fetch requests in many API versions, so that every field is used at least once.
+ * The responses are recorded in a table. For each scenario, it lists each complete response with
+ * the API versions that returned it.
  */
-// a response is null only if the broker closes the connection, which is not expected where a
-// response is read
+// NullAway is suppressed because a response is null only if the broker closes the connection, which
+// is not expected wherever a response is read.
 @SuppressWarnings("NullAway")
 final class ProduceFetchTestCases {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final String PLAIN = "plain";
   private static final Uuid UNKNOWN_TOPIC_ID = new Uuid(1, 2);
 
-  /** One partition per Produce version, so that every version starts from the same state. */
+  /**
+   * The number of partitions. Each Produce version writes to its own partition, so that every
+   * version starts from the same state.
+   */
   private static final int PARTITIONS = 14;
 
-  /** The partition to fetch from, which holds record batches in the current format. */
+  /** The partition that the Fetch test cases read. It holds record batches in message format v2. */
   private static final int FETCHED_PARTITION = 3;
 
   /** The topics and their config overrides. */

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param metadataBytes the size of the member's protocol metadata, which distinguishes members in
  *     responses
  */
-// a response is null only if the broker closes the connection, which this client does not expect
+// NullAway is suppressed because a response is null only if the broker closes the connection, which
+// this client does not expect.
 @SuppressWarnings("NullAway")
 record RawClassicGroupClient(
     RawKafkaConnection connection,
@@ -42,7 +43,7 @@ record RawClassicGroupClient(
   private static final int FIRST_VERSION_WITH_INSTANCE_ID = 3;
   private static final int TIMEOUT_MS = 10_000;
 
-  /** The protocol type of a valid request. */
+  /** The protocol type that a valid JoinGroup request uses. */
   static final String TYPE = "consumer";
 
   static final String PROTOCOL = "range";

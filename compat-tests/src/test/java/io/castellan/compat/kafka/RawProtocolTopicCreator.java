@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /** Creates topics with raw protocol requests. */
-// a response is null only if the broker closes the connection, which is not expected during topic
-// creation
+// NullAway is suppressed because a response is null only if the broker closes the connection, which
+// is not expected during topic creation.
 @SuppressWarnings("NullAway")
 final class RawProtocolTopicCreator {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -53,7 +53,8 @@ final class RawProtocolTopicCreator {
         "leaders of new topics",
         TIMEOUT,
         () -> allHaveLeaders(connection, configs.keySet(), partitions, ids));
-    // Metadata may name a leader before that broker has become the leader.
+    // Also wait until each partition serves a fetch, because a Metadata response may name a leader
+    // before that broker has finished becoming the leader.
     for (String topic : configs.keySet()) {
       for (int partition = 0; partition < partitions; partition++) {
         FetchRequestBuilder probe = new FetchRequestBuilder(12, ids).from(topic, partition, 0, 0);

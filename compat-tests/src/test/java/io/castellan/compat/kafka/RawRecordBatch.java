@@ -63,8 +63,8 @@ record RawRecordBatch(
     batch.putLong(timestampMs).putLong(timestampMs);
     batch.putLong(producerId).putShort((short) epoch).putInt(sequence).putInt(RECORDS);
     for (int i = 0; i < RECORDS; i++) {
-      // Zigzag-encoded record: length 7, attributes, timestamp and offset deltas, null key,
-      // one-byte value, no headers.
+      // One record, with zigzag varints: length 7, attributes, timestamp delta, offset delta, null
+      // key, one-byte value, no headers.
       batch.put(new byte[] {14, 0, 0, (byte) (2 * i), 1, 2, 'v', 0});
     }
     batch.putInt(8, batch.position() - 12);

@@ -30,7 +30,8 @@ final class ReassignmentCliTestScript {
   }
 
   /**
-   * Runs all commands of the scenario.
+   * Runs all reassignment and leader election commands of this test script and records their
+   * output.
    *
    * @param directory an empty directory for temporary files
    */
@@ -59,8 +60,9 @@ final class ReassignmentCliTestScript {
   }
 
   /**
-   * Sets the throttles in advance. The tool sets a throttle just before it starts a reassignment,
-   * so a broker that sees the throttle late may already have copied everything.
+   * Sets the replication throttles before any reassignment starts. The reassignment tool sets its
+   * throttle only just before it starts, so a broker could copy the whole replica before that
+   * throttle takes effect.
    */
   private void setReplicationThrottles() {
     String rates =

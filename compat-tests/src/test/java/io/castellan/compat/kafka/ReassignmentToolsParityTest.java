@@ -22,7 +22,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class ReassignmentToolsParityTest {
-  /** The last release whose tools also work through ZooKeeper, and the newest release. */
+  /**
+   * The Kafka releases whose tools are tested: 2.7.2, the last whose tools also support {@code
+   * --zookeeper}, and the newest release.
+   */
   private static final List<ApacheRelease> RELEASES =
       List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_4_4_0);
 
@@ -31,7 +34,8 @@ class ReassignmentToolsParityTest {
           "zookeeper.session.timeout.ms=6000",
           "auto.leader.rebalance.enable=false",
           "controlled.shutdown.retry.backoff.ms=500",
-          // A throttled replica gets its first fetch immediately, so keep fetches small.
+          // Keep replica fetches small, because a throttled replica's first fetch is served
+          // immediately.
           "replica.fetch.max.bytes=1000");
 
   @Test

@@ -63,8 +63,8 @@ class SaslSslMixedClusterTest {
         "listener.name.sasl_ssl.plain.sasl.jaas.config="
             + "org.apache.kafka.common.security.plain.PlainLoginModule required"
             + " username=\"broker\" password=\"secret\" user_broker=\"secret\";");
-    // KIP-368: many SASL sessions expire during the test, and no inter-broker request may fail
-    // because of that.
+    // Make SASL sessions short, so that brokers must re-authenticate many times during the test
+    // (KIP-368). No inter-broker request may fail because of that.
     lines.add("listener.name.sasl_ssl.plain.connections.max.reauth.ms=3000");
     lines.add("authorizer.class.name=kafka.security.authorizer.AclAuthorizer");
     lines.add("super.users=User:broker;User:ANONYMOUS");
@@ -116,7 +116,8 @@ class SaslSslMixedClusterTest {
           "both replicas to be in sync",
           Duration.ofSeconds(60),
           () ->
-              // The tool may contact either broker, and one may not know the topic yet.
+              // Retry, because the tool may contact either broker, and that broker may not know the
+              // topic yet.
               tools
                   .run(ApacheCliTool.TOPICS, (bootstrap + " --describe --topic t").split(" "))
                   .out()

@@ -28,10 +28,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests applications that use Kafka as a schema registry does: a compacted partition is the only
- * store, and a group with a custom protocol elects the writer. The writer and the broker are killed
- * and a live writer is replaced, and no written entry may be lost. Runs only with {@code
- * castellan.matrix=full}.
+ * Tests an application that uses Kafka the way a schema registry does. A compacted partition is its
+ * only store, and a group with a custom protocol elects the one instance that may write. The test
+ * kills the writer and the broker, and replaces a writer that is still running. No written entry
+ * may be lost. Runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -58,7 +58,7 @@ class SchemaRegistryWorkloadTest {
   }
 
   @Test
-  void noEntryIsLostAcrossWriterAndBrokerFailures() throws Exception {
+  void schemaRegistryWorkloadLosesNoRecordWhenWriterOrBrokerIsKilled() throws Exception {
     ServerProcess server = startServer();
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       testClient.createTopic(bootstrap, "register", 1, "--config cleanup.policy=compact");
@@ -70,8 +70,8 @@ class SchemaRegistryWorkloadTest {
       server.kill();
       server = startServer();
       awaitEntries(1);
-      // the restarted client "a" becomes the writer again, because the group elects the member with
-      // the lowest name
+      // after its restart, client "a" is elected as the registry's writer again, because the member
+      // with the lowest name wins
       startWriter("a", 2);
       awaitEntries(2);
       String groups =
@@ -101,8 +101,9 @@ class SchemaRegistryWorkloadTest {
   }
 
   /**
-   * Merges an entry of the form {@code subject number} into the map, keeping each subject's largest
-   * number, which is its latest.
+   * Parses an entry of the form {@code subject number} and stores the number under its schema
+   * subject, unless the map already has a larger one. Numbers only increase, so the largest is the
+   * latest.
    */
   private static void mergeEntry(Map<String, Integer> latestBySubject, String entry) {
     String[] fields = entry.split(" ", 2);

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills the broker while a share group reads committed records, starting at the records from one
- * hour ago. No accepted record may be redelivered and no record may be lost.
+ * Kills the broker while a share group is consuming with read_committed. The group starts at the
+ * records that were written an hour ago. No record may be lost, and no record that a consumer
+ * accepted may be redelivered.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ShareGroupBrokerCrashTest {

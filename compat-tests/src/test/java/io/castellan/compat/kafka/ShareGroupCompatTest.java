@@ -33,8 +33,8 @@ class ShareGroupCompatTest {
   };
 
   /**
-   * The expected output, which the test with {@code castellan.matrix=full} also checks against
-   * Apache Kafka 4.4.0.
+   * The test client's expected output. With {@code castellan.matrix=full}, another test confirms
+   * that Apache Kafka 4.4.0 produces the same output.
    */
   private static final String EXPECTED_TRANSCRIPT =
       """
@@ -65,7 +65,7 @@ class ShareGroupCompatTest {
 
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
-  void expectedShareGroupTranscriptMatchesApacheKafka() throws Exception {
+  void apacheKafkaGivesShareGroupOutputThatIsExpectedOfCastellan() throws Exception {
     int port = PortAllocator.free();
     try (ServerProcess server =
         ApacheServerLauncher.kraft(
@@ -97,7 +97,8 @@ class ShareGroupCompatTest {
       assertEquals(
           "g shared 0", lastRow(run(tools, group, "--describe")).replaceAll(" \\d+ \\d+$", ""));
       assertEquals(0, run(tools, group, "--delete").exitCode());
-      // A new group with the same name has no state from the deleted one.
+      // Re-create the deleted share group. It must not inherit the old group's state, so it reads
+      // all records again.
       String alterOptions = "--alter --entity-type groups --entity-name g --add-config ";
       tools.run(
           ApacheCliTool.CONFIGS,

@@ -27,8 +27,8 @@ class ShareGroupDeadLetterParityTest {
           "share.coordinator.state.topic.num.partitions=3");
 
   /**
-   * The expected output, starting with the results of setting valid and invalid dead-letter topic
-   * names.
+   * The test client's expected output. Its first lines show the results of configuring valid and
+   * invalid dead-letter topic names.
    */
   private static final String EXPECTED_TRANSCRIPT =
       """
@@ -74,7 +74,7 @@ class ShareGroupDeadLetterParityTest {
 
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
-  void expectedDeadLetterTranscriptMatchesApacheKafka(@TempDir Path directory) {
+  void apacheKafkaWritesDeadLetterRecordsThatAreExpectedOfCastellan(@TempDir Path directory) {
     try (ZkAndBrokerProcesses apache =
             ZkAndBrokerProcesses.kraft(
                 ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);

@@ -51,8 +51,8 @@ final class SimulatedGroupMembers implements AutoCloseable {
   }
 
   /**
-   * Returns whether exactly this many members have partitions, and this many partitions are
-   * assigned in total.
+   * Returns whether exactly {@code members} members have at least one partition, and exactly {@code
+   * partitions} partitions are assigned in total.
    */
   boolean isAssigned(int members, int partitions) throws Exception {
     Exception failed = failure;

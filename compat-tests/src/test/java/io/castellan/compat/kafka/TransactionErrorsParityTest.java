@@ -25,8 +25,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the responses to transactional requests that are out of order, repeated, or sent with the
- * wrong producer id or epoch. They must match Apache Kafka 3.9.2; with {@code
- * castellan.matrix=full}, the expected responses are also checked against that release.
+ * wrong producer id or epoch. The responses must match those of Apache Kafka 3.9.2. With {@code
+ * castellan.matrix=full}, the test also runs against that release to confirm the expected
+ * responses.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class TransactionErrorsParityTest {
@@ -38,12 +39,12 @@ class TransactionErrorsParityTest {
   private static final short TXN_OFFSET_COMMIT = 28;
 
   /**
-   * Retriable error codes: the coordinator is loading, unavailable or elsewhere, or a transaction
-   * is still completing.
+   * The error codes that are retried. They mean that the coordinator is loading, unavailable or on
+   * another broker, or that a transaction is still completing.
    */
   private static final Set<Integer> RETRIABLE_ERRORS = Set.of(14, 15, 16, 51);
 
-  /** The responses of Apache Kafka 3.9.2. */
+  /** The expected responses, which are those that Apache Kafka 3.9.2 returns. */
   private static final List<String> EXPECTED_RESPONSES =
       List.of(
           "an empty id: 42",
@@ -291,8 +292,8 @@ class TransactionErrorsParityTest {
     }
 
     /**
-     * Returns the response positioned after the throttle time, retrying on retriable errors as
-     * clients do.
+     * Sends a request, retrying on retriable errors as clients do. Returns the response buffer,
+     * positioned after the throttle time field.
      */
     private ByteBuffer sendWithRetries(short api, int version, Consumer<ByteBuffer> body)
         throws IOException {

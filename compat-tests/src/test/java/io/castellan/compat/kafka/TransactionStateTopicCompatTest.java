@@ -92,7 +92,10 @@ class TransactionStateTopicCompatTest {
     }
   }
 
-  /** Returns the committed values and the committed offset. */
+  /**
+   * Returns the record values that a read_committed consumer sees, and the consumer group's
+   * committed offset.
+   */
   private static List<String> list(ApacheCliToolRunner client, ZkAndBrokerProcesses servers) {
     return run(
             client,

@@ -29,8 +29,8 @@ class TransactionToolsParityTest {
   private static final String TOKENS_EXCEPT_TIMESTAMPS = "(?<!\\S)(?!\\d{13})\\S+";
 
   /**
-   * Matches every token except timestamps and transaction durations. A duration is the column that
-   * follows a transaction's start time.
+   * Matches every token of the kafka-transactions.sh output except timestamps and transaction
+   * durations. A duration is recognized as the token that follows a timestamp.
    */
   private static final String TOKENS_EXCEPT_TIMESTAMPS_AND_DURATIONS =
       "(?<!\\d{13} )" + TOKENS_EXCEPT_TIMESTAMPS;
@@ -105,10 +105,11 @@ class TransactionToolsParityTest {
   }
 
   /**
-   * Features with a minimum version of 0 are reported only from ApiVersions v4 on (KAFKA-17011).
+   * Uses the Kafka 3.9 tool, because features with a minimum version of 0 are reported only in
+   * ApiVersions v4 and later (KAFKA-17011).
    */
   @Test
-  void featuresToolOfKafka39ListsCastellansAdditionalFeatures() {
+  void kafka39FeaturesToolListsGroupShareStreamsAndTransactionVersionsOnlyOnCastellan() {
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_3_9_2)) {
       assertEquals(
           List.of(

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the responses to valid and invalid requests in transaction protocol version 2 (KIP-890).
- * They must match Apache Kafka 4.4.0; with {@code castellan.matrix=full}, the expected responses
- * are also checked against that release.
+ * The responses must match those of Apache Kafka 4.4.0. With {@code castellan.matrix=full}, the
+ * test also runs against that release to confirm the expected responses.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class TransactionV2ParityTest {
@@ -43,7 +43,7 @@ class TransactionV2ParityTest {
           ErrorCode.NOT_COORDINATOR,
           ErrorCode.CONCURRENT_TRANSACTIONS);
 
-  /** The responses of Apache Kafka 4.4.0. */
+  /** The expected responses, which are those that Apache Kafka 4.4.0 returns. */
   private static final List<String> EXPECTED_RESPONSES =
       List.of(
           "a new id: NONE",

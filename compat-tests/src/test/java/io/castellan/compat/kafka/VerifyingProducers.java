@@ -21,9 +21,9 @@ import org.apache.kafka.common.serialization.LongDeserializer;
 import org.apache.kafka.common.serialization.LongSerializer;
 
 /**
- * Runs one idempotent acks=all producer per partition that writes increasing numbers regardless of
- * broker failures. Afterwards it verifies that every acknowledged number is at its offset, in order
- * and without duplicates.
+ * Runs one idempotent acks=all producer per partition. Each writes increasing numbers and continues
+ * through broker failures. Afterwards this class verifies that every acknowledged number is stored
+ * at the offset that the broker returned, in order and without duplicates.
  */
 final class VerifyingProducers implements AutoCloseable {
   private static final Duration READ_TIMEOUT = Await.scaledTimeout(60);
@@ -44,8 +44,8 @@ final class VerifyingProducers implements AutoCloseable {
   /**
    * Starts producing to a topic that may be compacted.
    *
-   * @param keyCount the number of keys to cycle through, of which only the last record must
-   *     survive; 0 for records without keys, which must all survive
+   * @param keyCount the number of distinct keys to cycle through; only the last record of each key
+   *     must survive. If 0, the records have no keys and all must survive
    */
   VerifyingProducers(String bootstrap, String topic, int partitions, int keyCount) {
     this.bootstrap = bootstrap;
@@ -85,8 +85,8 @@ final class VerifyingProducers implements AutoCloseable {
               }
             });
         if (number % 20 == 0) {
-          // flush often to keep batches small, so that an injected fault can fall between many
-          // different requests
+          // flush often, so that the records are spread over many small requests and an injected
+          // fault is likely to hit between two of them
           producer.flush();
         }
       }
@@ -115,7 +115,7 @@ final class VerifyingProducers implements AutoCloseable {
   /**
    * Stops producing and asserts that the topic contains every acknowledged record.
    *
-   * @return for each partition, the numbers by offset
+   * @return for each partition, a map from offset to the number in that record's value
    */
   List<Map<Long, Long>> stopAndVerify() {
     stop();
@@ -146,7 +146,10 @@ final class VerifyingProducers implements AutoCloseable {
     return found;
   }
 
-  /** Returns a partition's committed numbers by offset, in offset order. */
+  /**
+   * Reads a partition with read_committed, and returns a map from each offset to the number in that
+   * record's value, in offset order.
+   */
   static Map<Long, Long> read(String bootstrap, String topic, int partition) {
     TopicPartition assigned = new TopicPartition(topic, partition);
     Map<Long, Long> found = new TreeMap<>();

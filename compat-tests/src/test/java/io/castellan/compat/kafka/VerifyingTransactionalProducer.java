@@ -18,13 +18,13 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.LongSerializer;
 
 /**
- * Runs numbered transactions that each write their number to every partition, aborting every third
- * one. Afterwards it verifies that a read_committed consumer finds the same numbers in all
- * partitions and in order: every committed one, and no others except those whose commit got no
- * response.
+ * A producer that runs numbered transactions and then verifies what a read_committed consumer sees.
+ * Each transaction writes its number to every partition, and every third one is aborted. The
+ * consumer must find the same numbers, in order, in all partitions. It must find every committed
+ * transaction, and may also find those whose commit got no response.
  *
- * <p>After any error it does what applications do: it creates a new producer with the same
- * transactional id, which completes any transaction that the old one left open.
+ * <p>After any error, this class creates a new producer with the same transactional id, as
+ * applications do. That completes any transaction that the old producer left open.
  */
 final class VerifyingTransactionalProducer implements AutoCloseable {
   private final String bootstrap;
@@ -53,7 +53,8 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
         Map.of(
             "bootstrap.servers", bootstrap,
             "transactional.id", "counts-in-" + topic,
-            // the transaction timeout is deliberately shorter than some injected faults
+            // the transaction timeout is shorter than some injected faults on purpose, so that
+            // transactions can time out
             "transaction.timeout.ms", "10000",
             "request.timeout.ms", "5000",
             "max.block.ms", "10000");
@@ -74,8 +75,8 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
   }
 
   /**
-   * Returns whether to stop. The last transaction must be an acknowledged commit, so that none is
-   * open or in doubt.
+   * Returns whether the producer loop should exit. After a stop request, the loop continues until a
+   * commit is acknowledged, so that no transaction is left open or with an unknown outcome.
    */
   private boolean isDone() {
     return closed || (stopping && committed.contains(number - 1));
@@ -109,7 +110,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
   /**
    * Stops producing and asserts that exactly the committed transactions are visible.
    *
-   * @return for each partition, the numbers by offset
+   * @return for each partition, a map from offset to the transaction number in that record's value
    */
   List<Map<Long, Long>> stopAndVerify() {
     stopping = true;

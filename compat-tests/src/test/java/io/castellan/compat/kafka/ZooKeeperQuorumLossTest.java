@@ -18,9 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Takes two of three ZooKeeper servers, including the leader, away for longer than the session
- * timeout: first by killing them, then by pausing them with their connections open. The brokers
- * must keep serving without ZooKeeper.
+ * Tests that brokers keep serving while ZooKeeper has no quorum. Two of three ZooKeeper servers,
+ * including the leader, are down for longer than the session timeout. The test first kills them,
+ * and later pauses them with their connections open.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZooKeeperQuorumLossTest {
@@ -36,8 +36,9 @@ class ZooKeeperQuorumLossTest {
           "controlled.shutdown.retry.backoff.ms=500");
 
   /**
-   * Returns every combination of implementations if {@code castellan.matrix=full} is set, and
-   * otherwise only Castellan for both ZooKeeper and the brokers.
+   * Returns the server combinations to test. By default, Castellan runs both ZooKeeper and the
+   * brokers. With {@code castellan.matrix=full}, the combinations with Apache servers are tested
+   * too.
    */
   static List<ZkAndBrokerUnderTest> layouts() {
     return CompatibilityMatrix.isFull()
@@ -83,7 +84,8 @@ class ZooKeeperQuorumLossTest {
           reader.stopAndVerify(producers.stopAndVerify());
         }
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        // stopping also checks that no broker exited during the ZooKeeper outage
+        // stop() fails if a broker has already exited, so this also checks that all brokers
+        // survived the ZooKeeper outage
         brokers.forEach(ServerProcess::stop);
         ReplicaLogAssertions.assertReplicasIdentical(
             IntStream.range(0, BROKERS).mapToObj(cluster::directory).toList(), "t", PARTITIONS);
@@ -106,7 +108,10 @@ class ZooKeeperQuorumLossTest {
     }
   }
 
-  /** Asserts that the brokers are registered, have a controller, and apply its decisions. */
+  /**
+   * Asserts that all brokers are running and in sync, and that the controller can still create a
+   * fully replicated topic.
+   */
   private static void assertClusterHealthy(
       MixedApacheCastellanKafkaCluster cluster, ZkEnsembleProcesses ensemble, String topic) {
     ensemble.awaitLeader();

@@ -27,8 +27,9 @@ public final class ExternalProgramRunner {
   }
 
   /**
-   * Returns {@code installed}. With {@code -Dcastellan.libraries=all} a missing dependency fails
-   * the test instead, so that a passing run has covered every library.
+   * Returns {@code installed}, which tells whether a client library or program that a test needs is
+   * present. With {@code -Dcastellan.libraries=all}, a missing one fails the test instead, so that
+   * a passing run has covered every library.
    *
    * @param missingMessage a message that names the dependency and how to install it
    */

@@ -15,7 +15,10 @@ public final class RawJuteBuilder {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private final DataOutputStream out = new DataOutputStream(bytes);
 
-  /** A write to the in-memory stream, which declares but never throws an IOException. */
+  /**
+   * An action that writes to the in-memory output stream. The stream's methods declare IOException
+   * but never throw it.
+   */
   private interface IoAction {
     void run() throws IOException;
   }
@@ -66,7 +69,10 @@ public final class RawJuteBuilder {
     return this;
   }
 
-  /** Appends an ACL whose entries are given as {@code scheme:id:perms}, or count -1 for null. */
+  /**
+   * Appends an ACL whose entries are given as {@code scheme:id:perms}. A null list is written as an
+   * entry count of -1.
+   */
   public RawJuteBuilder writeAcl(@Nullable List<String> entries) {
     writeInt(entries == null ? NULL : entries.size());
     if (entries != null) {

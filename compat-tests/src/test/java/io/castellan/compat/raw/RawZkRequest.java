@@ -10,7 +10,7 @@ package io.castellan.compat.raw;
  * @param layout the layout of the response, with one letter per field; see {@link RawZkResponse}
  */
 public record RawZkRequest(String label, int xid, int type, byte[] body, String layout) {
-  /** The xid value that selects the connection's next xid. */
+  /** A placeholder xid that is replaced with the connection's next xid when the request is sent. */
   public static final int NEXT_XID = 0;
 
   /** Creates a request that uses the connection's next xid. */

@@ -136,7 +136,8 @@ public final class RawZkSession implements AutoCloseable {
   }
 
   /**
-   * Sends a length prefix, followed by that many zero bytes if the length is small and positive.
+   * Sends {@code length} as a frame's length prefix. If it is positive and below {@link
+   * Short#MAX_VALUE}, a frame body of that many zero bytes follows.
    */
   public ExchangeResult exchangeLengthPrefix(int length) {
     RawJuteBuilder frame = new RawJuteBuilder().writeInt(length);

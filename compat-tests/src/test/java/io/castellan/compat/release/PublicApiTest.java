@@ -52,7 +52,8 @@ class PublicApiTest {
             .compare(
                 archives(List.of(released)), archives(ReleasedCastellanBuild.currentClasses()));
 
-    // The comparison includes private members, which are not API.
+    // Filter out private and package-private members. The API comparison includes them, but they
+    // are not part of the public API.
     Options visibleOnly = Options.newDefault();
     visibleOnly.setAccessModifier(AccessModifier.PROTECTED);
     new OutputFilter(visibleOnly).filter(compared);

@@ -56,9 +56,9 @@ final class ApacheAndCastellanZkServers implements AutoCloseable {
   ApacheAndCastellanZkServers(
       String name, Consumer<Path> prepare, List<String> more, List<String> flags) {
     workspace = new TempWorkspace(name);
-    // Disable fsync, which would dominate the run time; other tests cover durability. Sessions must
-    // outlive the tests, because an expiry would consume a zxid at a different point on each
-    // server.
+    // Disable fsync, which would dominate the run time; other tests cover durability. Also use a
+    // session timeout that is longer than the tests. A session expiry consumes a zxid and would
+    // happen at a different point on each server.
     List<String> lines =
         Stream.concat(
                 Stream.of(

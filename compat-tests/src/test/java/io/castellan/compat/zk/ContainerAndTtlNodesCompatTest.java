@@ -108,15 +108,18 @@ class ContainerAndTtlNodesCompatTest {
     }
   }
 
-  /** Extracts the ephemeral owner, which must not expose the TTL to clients. */
+  /**
+   * Extracts the ephemeralOwner field from a formatted stat. Servers store a node's TTL in that
+   * field, but must not show it to clients.
+   */
   private static String owner(String text) {
     int at = text.indexOf("owner=");
     return at < 0 ? "" : text.substring(at, text.indexOf(' ', at));
   }
 
   private static List<RawZkRequest> setupOperations() {
-    // A container or TTL node that must never be seen childless is created in one multi with its
-    // child.
+    // Create each container or TTL node in the same multi as its child if the node must survive.
+    // The server's cleanup then never sees the node without children.
     return List.of(
         RawZkRequestFactory.multi(
             container("/used"),

@@ -103,7 +103,10 @@ final class KnownMissingZkMetrics {
     }
   }
 
-  /** Returns why a metric is not reported, or null if it should be. */
+  /**
+   * Returns the reason why Castellan does not report an Apache ZooKeeper metric, or null if
+   * Castellan is expected to report it.
+   */
   static @Nullable String reason(String metric) {
     return REASONS.get(metric);
   }

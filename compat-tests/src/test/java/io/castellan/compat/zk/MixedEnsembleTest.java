@@ -46,8 +46,8 @@ class MixedEnsembleTest {
   private static final int MARSHALLING_ERROR = -5;
 
   /**
-   * The limit on attempts to cause a TRUNC. An attempt may produce none, for example if an old
-   * session expires in between.
+   * The maximum number of attempts to make a leader send a TRUNC. An attempt can fail to cause one,
+   * for example if an old session expires during it.
    */
   private static final int MAX_ROUNDS = 6;
 
@@ -73,7 +73,7 @@ class MixedEnsembleTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void mixedEnsembleLosesNoWriteWhileEachRoleIsKilled(
+  void mixedEnsembleLosesNoWriteWhenFollowerObserverOrLeaderIsKilled(
       ApacheRelease release, @TempDir Path directory) throws IOException {
     try (ZkEnsembleProcesses ensemble =
         new ZkEnsembleProcesses(directory, 3, 1, "preAllocSize=1024")) {
@@ -141,9 +141,10 @@ class MixedEnsembleTest {
   }
 
   /**
-   * Checks that a malformed request fails without disconnecting the follower. An Apache follower
-   * forwards requests without parsing them, and if the leader dropped it for a malformed one, all
-   * its clients would be disconnected.
+   * Checks that a malformed request fails without the leader disconnecting the follower that
+   * forwarded it. An Apache follower forwards requests without parsing them. If the leader dropped
+   * the follower because of one malformed request, all of the follower's clients would be
+   * disconnected.
    */
   private static void assertMalformedRequestsFailOnlyTheirClient(int port) {
     try (RawZkSession session = RawZkSession.open(port)) {
@@ -160,9 +161,10 @@ class MixedEnsembleTest {
   }
 
   /**
-   * Isolates the leader, makes it log a write that is never committed, and kills it, so that it
-   * gets a TRUNC when it rejoins. Repeats until Castellan and Apache ZooKeeper have each sent a
-   * TRUNC to the other.
+   * Checks TRUNC synchronization between Castellan and Apache ZooKeeper. Each round isolates the
+   * leader, makes it log a write that is never committed, and kills it. The new leader then sends
+   * it a TRUNC when it rejoins. The rounds repeat until each implementation has sent a TRUNC to the
+   * other.
    */
   private static void assertTruncWorksInBothDirections(
       ZkEnsembleProcesses ensemble, ApacheRelease release) throws IOException {

@@ -35,7 +35,7 @@ class ObserverMasterCompatTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void observerSyncsThroughObserverMasterBetweenCastellanAndApache(
+  void observerSyncsFromObserverMasterWhenOneIsCastellanAndOtherIsApache(
       boolean castellanObserves, @TempDir Path directory) throws IOException {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 1)) {
       ensemble.startCastellan(2, 3);

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 class QuorumMBeansCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** The minimum number of attributes, which guards against comparing empty sets. */
+  /**
+   * The minimum number of MBean attributes that the test must find, so that it cannot pass by
+   * comparing two empty sets.
+   */
   private static final int MIN_ATTRIBUTES = 80;
 
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.ZOOKEEPER_3_9_6;
@@ -86,7 +89,8 @@ class QuorumMBeansCompatTest {
   }
 
   /**
-   * Collects the output of a mixed ensemble in which server 2 leads.
+   * Collects the monitoring output of an ensemble that mixes Castellan and Apache ZooKeeper and is
+   * led by server 2.
    *
    * @param apacheId the ID of the Apache server
    */
@@ -133,7 +137,10 @@ class QuorumMBeansCompatTest {
     return all.toString().replaceAll("-?(0x\\p{XDigit}+|\\d+)", "N");
   }
 
-  /** Returns the MBean attribute names and types, without server-specific parts. */
+  /**
+   * Returns the MBean attribute names and types for comparison. Addresses are masked, and
+   * connection MBeans and attributes that only Apache ZooKeeper has are left out.
+   */
   private static Set<String> names(JmxClient view) throws Exception {
     return view.describe().entrySet().stream()
         .map(entry -> entry.getKey() + " " + entry.getValue().split(" ", 2)[0])
@@ -143,7 +150,10 @@ class QuorumMBeansCompatTest {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Returns the labels of the {@code srvr} lines, and the proposal size line in full. */
+  /**
+   * Returns the {@code srvr} output for comparison. Each line is cut down to the label before its
+   * colon, except the proposal sizes line, which keeps its values.
+   */
   private static Set<String> summary(int port) throws IOException {
     return ReadinessProbe.fourLetterWord(port, "srvr")
         .lines()

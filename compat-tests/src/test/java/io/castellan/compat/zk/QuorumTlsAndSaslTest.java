@@ -31,11 +31,20 @@ class QuorumTlsAndSaslTest {
 
   /** The stages of enabling quorum security with rolling restarts. */
   private enum UpgradeStep {
-    /** Servers accept TLS and SASL but do not initiate them. */
+    /**
+     * The first stage of enabling quorum security, in which servers accept TLS and SASL from peers
+     * but do not initiate them.
+     */
     UNDERSTANDS,
-    /** Servers use TLS and SASL but still accept peers without them. */
+    /**
+     * The second stage of enabling quorum security, in which servers use TLS and SASL but still
+     * accept peers that do not.
+     */
     USES,
-    /** Servers reject peers without TLS and SASL. */
+    /**
+     * The last stage of enabling quorum security, in which servers reject peers that do not use TLS
+     * and SASL.
+     */
     REQUIRES
   }
 

@@ -48,7 +48,8 @@ final class ReconfigurableEnsemble implements AutoCloseable {
   }
 
   /**
-   * Assigns new ports to a server, including its client {@link #port}, and returns its new line.
+   * Assigns new ports to a server, including its client {@link #port}, and returns its new {@code
+   * server.N=…} config line.
    */
   String withOtherPorts(int id) {
     lines.remove(id);

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * zxids and session IDs become their rank among those shown, and child lists are sorted.
  */
 final class ZkCliOutputNormalizer {
-  /** A client log line mixed into the output. */
+  /** Matches a log line that the ZooKeeper client wrote into zkCli's output. */
   private static final Pattern LOG = Pattern.compile("(?m)^\\d{4}-\\d\\d-\\d\\d .*\\R");
 
   private static final Pattern TIME = Pattern.compile("(?m)^(ctime|mtime) = .*$");
@@ -34,7 +34,10 @@ final class ZkCliOutputNormalizer {
 
   private ZkCliOutputNormalizer() {}
 
-  /** Returns the exit code, the interleaved output streams and the watch events. */
+  /**
+   * Returns a zkCli run as normalized text for comparison: its exit code, its interleaved standard
+   * output and error, and its watch events.
+   */
   static String of(CliToolResult run) {
     return "exit code "
         + run.exitCode()
@@ -55,8 +58,8 @@ final class ZkCliOutputNormalizer {
   }
 
   /**
-   * Replaces each matched zxid or session ID with its rank among the matched values. A value of
-   * zero means "none" and is left unchanged.
+   * Replaces each zxid or session ID that the pattern matches with its position in sorted order, so
+   * that output from different servers can be compared. Zero means "none" and is not replaced.
    */
   private static String ranked(String text, Pattern pattern, String name) {
     TreeSet<Long> values =

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds a zkCli.sh script that runs every command against a standalone server, with valid and
- * invalid arguments, in the syntax of a given release.
+ * Builds a zkCli.sh script in the syntax of a given ZooKeeper release. The script runs every zkCli
+ * command against a standalone server, with both valid and invalid arguments.
  */
 final class ZkCliScriptBuilder {
   private ZkCliScriptBuilder() {}
@@ -25,8 +25,8 @@ final class ZkCliScriptBuilder {
     script.addAll(release.isAtLeast(3, 7) ? HARD_QUOTAS : List.of());
     script.addAll(ACL_COMMANDS);
     script.addAll(WITHOUT_ARGUMENTS);
-    // The first deleteall fails, because the ACL of /app/secret gives access only to another user.
-    // It is repeated after that znode has been deleted.
+    // Run deleteall twice. The first run fails, because the ACL of /app/secret gives access only to
+    // another user. The second run follows an explicit delete of that znode.
     String deleteAll = release.isAtLeast(3, 5) ? "deleteall /app" : "rmr /app";
     script.addAll(List.of(deleteAll, "delete /app/secret", deleteAll, "ls /", "stat /"));
     script.addAll(SHELL);
@@ -173,7 +173,10 @@ final class ZkCliScriptBuilder {
           "listquota /app/limited",
           "ls /zookeeper/quota");
 
-  /** Hard quotas, which the server enforces when {@code enforceQuota} is set. */
+  /**
+   * The zkCli commands that test hard quotas, which the server enforces when {@code enforceQuota}
+   * is set.
+   */
   private static final List<String> HARD_QUOTAS =
       List.of(
           "create /app/fixed x",
@@ -191,7 +194,10 @@ final class ZkCliScriptBuilder {
           "listquota /app/fixed",
           "delquota /app/fixed");
 
-  /** Commands of any release, mostly without arguments, which print their usage or "not found". */
+  /**
+   * The zkCli commands of all releases, mostly without arguments. The shell responds by printing
+   * the command's usage, or "not found" if its release lacks the command.
+   */
   private static final List<String> WITHOUT_ARGUMENTS =
       List.of(
           "addauth",
@@ -233,7 +239,7 @@ final class ZkCliScriptBuilder {
           "sync",
           "version");
 
-  /** Commands that the shell handles itself. */
+  /** Commands that control the zkCli.sh shell itself, such as history, redo and connect. */
   private static final List<String> SHELL =
       List.of(
           "printwatches",

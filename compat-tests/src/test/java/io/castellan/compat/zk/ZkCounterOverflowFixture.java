@@ -19,8 +19,8 @@ final class ZkCounterOverflowFixture {
   private ZkCounterOverflowFixture() {}
 
   /**
-   * Writes a log in which the cversion of {@code /counted} and the versions of {@code /versions}
-   * are about to overflow.
+   * Writes a transaction log in which the cversion of {@code /counted} and the data and ACL
+   * versions of {@code /versions} are about to overflow.
    */
   static void writeLog(Path directory) {
     RawJuteBuilder log = new RawJuteBuilder().writeInt(MAGIC).writeInt(2).writeLong(0);

@@ -65,7 +65,10 @@ class ZkDataDirCompatTest {
       return new SnapshotVariant(release, all);
     }
 
-    /** For 3.4, removes the nodes that later releases add or change at startup. */
+    /**
+     * If the release under test is ZooKeeper 3.4, removes {@code /zookeeper} and {@code
+     * /zookeeper/config} from a tree dump. Later releases change or add those znodes at startup.
+     */
     private String withoutVersionSpecificNodes(String tree) {
       return release.isAtLeast(3, 5)
           ? tree

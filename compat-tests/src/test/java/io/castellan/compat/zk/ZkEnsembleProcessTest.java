@@ -103,7 +103,8 @@ class ZkEnsembleProcessTest {
    */
   @ParameterizedTest
   @MethodSource("apacheReleases")
-  void castellanAndApacheLeadAndFollowEachOther(ApacheRelease release, @TempDir Path directory) {
+  void ensembleReplicatesWritesUnderApacheLeaderAndUnderCastellanLeader(
+      ApacheRelease release, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
       releases.put(1, null);

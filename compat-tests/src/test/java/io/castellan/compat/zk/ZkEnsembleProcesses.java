@@ -166,7 +166,8 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     List<String> config = new ArrayList<>(lines);
     ids().forEach(other -> config.add(line(id, other)));
     if (id > voters) {
-      // ZooKeeper 3.4 does not infer the peer type from the server line
+      // set peerType explicitly, because ZooKeeper 3.4 does not infer it from the server's own
+      // server.N line
       config.add("peerType=observer");
     }
     // the admin port is used only if the AdminServer is enabled

@@ -79,7 +79,9 @@ class ZkFullDiskTest {
         limitFileSize(ensemble.server(leader), 40_000);
         assertEquals(1, ensemble.server(leader).awaitExit());
         load.awaitProgress(PROGRESS);
-        ensemble.startCastellan(leader); // the new process has no file size limit
+        // the restarted server is a new process, so the file size limit that simulated a full disk
+        // is gone
+        ensemble.startCastellan(leader);
         ensemble.awaitLeader();
         load.awaitProgress(PROGRESS);
         load.stop();

@@ -58,7 +58,8 @@ class ZkJmxCompatTest {
           "PacketsReceived",
           "PacketsSent",
           "NumAliveConnections",
-          // Only Apache ZooKeeper caches responses.
+          // This attribute differs because Apache ZooKeeper has a response cache and Castellan does
+          // not.
           "ResponseCachingEnabled");
 
   @Test
@@ -115,7 +116,10 @@ class ZkJmxCompatTest {
     assertEquals(Map.of(), unmatched, "attributes that only Castellan has");
   }
 
-  /** Returns only the type for attributes whose values cannot match. */
+  /**
+   * Returns the part of an MBean attribute that is compared: its type and value, or only its type
+   * if the value varies between processes or runs.
+   */
   private static String comparable(String name, String value) {
     return VARIABLE_ATTRIBUTES.contains(name) ? value.split(" ", 2)[0] : value;
   }

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ZkKerberosCompatTest {
   private static final String SERVER = "zookeeper/zk1.castellan.example";
 
-  /** The principal of each JAAS section. */
+  /** Maps the name of each JAAS section to the Kerberos principal that it logs in as. */
   private static final Map<String, String> LOGINS =
       new TreeMap<>(
           Map.of("Server", SERVER, "Alice", "alice", "Worker", "worker/host7.castellan.example"));

@@ -33,9 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Compares monitoring output with four Apache ZooKeeper releases: four-letter words line by line,
- * and the AdminServer and {@code mntr} key by key. Every metric that only Apache reports needs a
- * reason in {@link KnownMissingZkMetrics}. The full table is printed.
+ * Compares Castellan's monitoring output with that of four Apache ZooKeeper releases. Four-letter
+ * words are compared line by line, and the AdminServer and {@code mntr} key by key. Every metric
+ * that only Apache reports must be listed with a reason in {@link KnownMissingZkMetrics}. The test
+ * also prints a table of the comparison.
  */
 @ExtendWith(ProcessLeakCheck.class)
 // the try-with-resources variables are never referenced; they only need to stay open during the
@@ -43,8 +44,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @SuppressWarnings("try")
 class ZkMonitoringCompatTest {
   /**
-   * The four-letter words that change nothing but counters, in an order that gives the same output
-   * on both servers.
+   * The four-letter words to compare. They are read-only, except those that reset statistics. They
+   * are sent in this order so that Apache ZooKeeper and Castellan give the same output.
    */
   private static final List<String> WORDS =
       List.of(
@@ -179,7 +180,8 @@ class ZkMonitoringCompatTest {
       }
     }
     for (String name : castellan) {
-      // also check each key that a summary metric expands to, such as its average and maximum
+      // A summary metric appears in mntr as several keys, such as its average and maximum. Check
+      // each of those keys too.
       if (apacheNames.contains(KnownMissingZkMetrics.metricOf(name)) && !apache.contains(name)) {
         addDifference("mntr", "+", name);
       }
@@ -226,7 +228,8 @@ class ZkMonitoringCompatTest {
               .replaceAll("\\d+(\\.\\d+)?(E-?\\d+)?", "N")
               .replaceFirst(",$", ""));
     }
-    // ignore empty session expiry buckets, which stay in the output until their deadline
+    // ignore session expiry buckets that hold no sessions; the server keeps listing such a bucket
+    // until its expiry time
     lines.remove("    \"N\" : [ ]");
     return lines;
   }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * every ZooKeeper request. A case is a request followed by the reads that show its effect.
  */
 final class ZkNullFieldTestCases {
-  /** The znode that the cases expect to exist, and to be watchable. */
+  /** The path of the znode that the test cases read and watch. It must exist before they run. */
   static final String NODE = "/node";
 
   private static final List<@Nullable String> NULL_AND_EMPTY = Arrays.asList(null, "");
@@ -33,7 +33,7 @@ final class ZkNullFieldTestCases {
 
   private record AclEntry(int perms, @Nullable String scheme, @Nullable String id) {}
 
-  /** The operations that create a znode, with flags that suit each. */
+  /** The four opcodes that create a znode, each with create flags that are valid for it. */
   private enum Create {
     CREATE(1, 0),
     CREATE2(15, 0),
@@ -61,7 +61,9 @@ final class ZkNullFieldTestCases {
 
   private ZkNullFieldTestCases() {}
 
-  /** Returns the cases for requests that a follower forwards to its leader. */
+  /**
+   * Returns the null-field test cases for write requests, which a follower forwards to its leader.
+   */
   static List<List<RawZkRequest>> writes() {
     ZkNullFieldTestCases table = new ZkNullFieldTestCases();
     table.writePaths();
@@ -71,8 +73,8 @@ final class ZkNullFieldTestCases {
   }
 
   /**
-   * Returns the cases for requests that {@link #writes} does not cover, such as reads, watches and
-   * authentication.
+   * Returns the null-field test cases that {@link #writes} does not cover, such as reads, watches
+   * and authentication.
    */
   static List<List<RawZkRequest>> others() {
     ZkNullFieldTestCases table = new ZkNullFieldTestCases();

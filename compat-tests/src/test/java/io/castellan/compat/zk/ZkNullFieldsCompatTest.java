@@ -80,7 +80,7 @@ class ZkNullFieldsCompatTest {
   }
 
   @Test
-  void nonWriteRequestsWithNullFieldsMatchApache() {
+  void responsesToNonWriteRequestsWithNullFieldsMatchApache() {
     ApacheAndCastellanZkServers.ResultPair<List<String>> both =
         servers.onBoth(port -> run(port, ZkNullFieldTestCases.others()));
     assertSameLines(both.apache(), both.castellan());
@@ -102,7 +102,7 @@ class ZkNullFieldsCompatTest {
   }
 
   @Test
-  void wchpListsWatchOnNullPathAsNull() {
+  void wchpCommandPrintsNullForWatchAddedWithNullPath() {
     servers.assertSameResults(
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
@@ -128,7 +128,7 @@ class ZkNullFieldsCompatTest {
   }
 
   @Test
-  void unusualCredentialsAndAclIdsMatchApache() {
+  void responsesToUnusualAuthCredentialsAndAclIdsMatchApache() {
     List<List<RawZkRequest>> cases = new ArrayList<>();
     for (String scheme : List.of("digest", "ip", "sasl", "x509", "ensemble")) {
       for (String credentials : List.of("blue", ":", "::", ":secret", "user:", "a:b:c")) {
@@ -156,7 +156,7 @@ class ZkNullFieldsCompatTest {
   }
 
   @Test
-  void handlesNullFieldsForwardedByApacheFollower() throws IOException {
+  void castellanLeaderProcessesWritesWithNullFieldsFromApacheFollower() throws IOException {
     assertForwardedWrites(ApacheRelease.ZOOKEEPER_3_9_6, null);
   }
 
@@ -206,8 +206,9 @@ class ZkNullFieldsCompatTest {
   }
 
   /**
-   * Sends the write cases through the follower of a two-server ensemble and compares the results
-   * with a standalone Apache server's. A null release means Castellan.
+   * Sends the null-field write requests through the follower of a two-server ensemble, and compares
+   * the results with those of a standalone Apache server. For the follower and the leader, a null
+   * release selects Castellan.
    */
   private static void assertForwardedWrites(
       @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {

@@ -60,7 +60,7 @@ class ZkReconfigCompatTest {
       assertTrue(cli(shell, ensemble, 4, "ls", "/").contains("three-of-five, two-of-three"));
 
       ensemble.kill(3);
-      // the restarted server must find server 4 on its new ports
+      // restart server 3, which must reach server 4 on the ports that an earlier reconfig gave it
       ensemble.startCastellan(List.of(3));
       cli(shell, ensemble, 3, "create", "/two-of-two", "x");
     }
@@ -77,8 +77,8 @@ class ZkReconfigCompatTest {
   }
 
   /**
-   * Adds a server, changes a role and removes the leader, after which the designated successor
-   * leads.
+   * Adds a server, changes a server's role and removes the leader. The server that the old leader
+   * designates during the reconfig must then become the leader.
    */
   @ParameterizedTest
   @MethodSource("mixed")

@@ -123,8 +123,8 @@ class ZkReconfigValidationCompatTest {
   }
 
   /**
-   * Decodes a config, which arrives as Base64 because it has several lines, and masks the server's
-   * own ports.
+   * Formats a reconfig response for comparison. The ensemble config in it is decoded from Base64,
+   * which is used because the config has several lines. The server's own ports are masked.
    */
   private static String readable(RawZkResponse response) {
     String[] parts = response.text().split(" ", 2);

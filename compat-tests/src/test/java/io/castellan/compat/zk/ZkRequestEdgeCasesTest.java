@@ -28,11 +28,11 @@ class ZkRequestEdgeCasesTest {
   private static final int UNIMPLEMENTED = -6;
 
   /**
-   * The opcodes for which Castellan is not compared with Apache ZooKeeper. For createSession,
-   * Apache ZooKeeper accepts the request within an existing session. For deleteContainer, it runs
-   * the request for any client, or closes the connection without the error that Castellan sends.
-   * For a malformed auth, it also closes the connection without that error. For sasl, the response
-   * depends on the server's config.
+   * The opcodes that are left out of the comparison with Apache ZooKeeper: createSession,
+   * deleteContainer, auth and sasl. Apache ZooKeeper accepts createSession within an existing
+   * session. It either runs deleteContainer for any client or closes the connection, whereas
+   * Castellan sends an error. After a malformed auth request, it also closes the connection without
+   * an error response. The response to sasl depends on the server's config.
    */
   private static final Set<Integer> EXCLUDED_OPCODES = Set.of(-10, 20, 100, 102);
 
@@ -195,8 +195,8 @@ class ZkRequestEdgeCasesTest {
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<String> lines = new ArrayList<>();
-            // Send one at a time, because an Apache leader checks a request pipelined behind a
-            // setACL against the old ACL.
+            // Send the requests one at a time. If a request is pipelined behind a setACL, an Apache
+            // ZooKeeper leader checks it against the old ACL.
             for (RawZkRequest op :
                 List.of(
                     RawZkRequestFactory.create(1, "/listed", null, last, 0),
@@ -218,7 +218,7 @@ class ZkRequestEdgeCasesTest {
   }
 
   @Test
-  void handlesVeryDeepAndVeryLongPaths() {
+  void responsesForVeryDeepAndVeryLongPathsMatchApache() {
     servers.assertSameResults(
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {

@@ -276,7 +276,7 @@ final class ZkRequestTestCases {
     return ops;
   }
 
-  /** Returns the delete cases, with those that can succeed last. */
+  /** Returns the delete requests to test. The requests that can succeed come last. */
   static List<RawZkRequest> deletes() {
     List<RawZkRequest> ops = new ArrayList<>();
     for (String path : paths()) {

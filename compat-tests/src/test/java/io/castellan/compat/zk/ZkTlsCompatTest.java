@@ -131,7 +131,7 @@ class ZkTlsCompatTest {
     assertTrue(
         bob.sendOverTls(trust, TLS_PORT, "conf").contains("secureClientPort=" + TLS_PORT + "\n"));
     for (int port : List.of(APACHE_PORT, PORT)) {
-      // zk_non_mtls_local_conn_count counts the clients that have not yet moved to TLS
+      // zk_non_mtls_local_conn_count counts the client connections that do not use TLS
       String metrics = ReadinessProbe.fourLetterWord(port, "mntr");
       assertTrue(metrics.matches("(?s).*\nzk_non_mtls_local_conn_count\t[1-9].*"), metrics);
     }

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Sends every operation with every error, alone and combined, and checks that Castellan reports the
- * same error first as Apache ZooKeeper, both singly and within a multi.
+ * Checks that Castellan and Apache ZooKeeper return the same error for a request that is invalid in
+ * one or several ways. Every operation is tested, both on its own and inside a multi.
  *
  * <p>Both servers start empty and get identical requests, so even the zxids must match. One extra
  * or missing transaction would show in every later response.
@@ -124,7 +124,10 @@ class ZkValidationOrderTest {
     }
   }
 
-  /** Returns a few examples of each kind of difference. */
+  /**
+   * Returns a few examples of each kind of difference between Apache ZooKeeper's and Castellan's
+   * responses.
+   */
   private static List<String> differences(
       List<Section> sections,
       ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Combines every watch type with every change, and checks that the events, their zxids and their
- * order among the responses match Apache ZooKeeper's.
+ * Tests every watch type against every kind of znode change. The watch events, their zxids and
+ * their order relative to responses must match Apache ZooKeeper's.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkWatchCompatTest {
@@ -60,7 +60,10 @@ class ZkWatchCompatTest {
     }
   }
 
-  /** A change at or near the watched node, with the requests that set it up. */
+  /**
+   * A test scenario that changes the watched node or a node near it. It holds the setup requests
+   * and the requests that make the change.
+   */
   private record Scenario(String name, List<RawZkRequest> before, List<RawZkRequest> ops) {}
 
   private static List<Scenario> scenarios(String n) {

@@ -23,18 +23,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the client's current ZooKeeper session and replaces it when it expires, over one
- * connection at a time. Owned by one event loop, which also runs its connections; {@link #submit},
- * {@link #close} and the volatile fields may be used from any thread.
+ * Manages the client's ZooKeeper session and replaces it when it expires. It uses one connection at
+ * a time. Owned by one event loop, which also runs its connections; {@link #submit}, {@link #close}
+ * and the volatile fields may be used from any thread.
  *
  * <p>Operations wait in {@code unsent} until there is a connection with in-flight capacity, then in
- * {@code sent} for their responses, which arrive in the same order. When a connection breaks, those
- * in {@code sent} fail, and those in {@code unsent} wait for the next connection as long as the
- * session can still be alive.
+ * {@code sent} for their responses, which arrive in the same order. When a connection breaks, the
+ * operations in {@code sent} fail. Those in {@code unsent} wait for the next connection for as long
+ * as the session can still be alive.
  *
- * <p>Each session has a generation number. The executor learns of an expiry later than this loop
- * does. Operations submitted in between carry the old generation and are rejected, so that nothing
- * meant for the old session, such as an ephemeral node, is applied in the new one.
+ * <p>Each session has a generation number. The client's callback executor learns of a session
+ * expiry later than the event loop does. Operations submitted in between carry the old generation
+ * and are rejected, so that nothing meant for the old session, such as an ephemeral node, is
+ * applied in the new one.
  */
 final class ZkClientSession {
   private static final Logger log = LoggerFactory.getLogger(ZkClientSession.class);
@@ -68,7 +69,8 @@ final class ZkClientSession {
   private int lastXid;
 
   /**
-   * True once neither this client's session nor a previous process's session exists on the server.
+   * Whether closing has left no session on the server. This covers both this client's session and
+   * any session that a previous process left behind.
    */
   private boolean closedOnServer;
 
@@ -112,8 +114,8 @@ final class ZkClientSession {
   }
 
   /**
-   * Returns the generation number of the newest ZooKeeper session that the client's listener has
-   * been notified of. The number changes each time an expired session is replaced.
+   * Returns a counter that identifies the newest ZooKeeper session that the client's listener knows
+   * about. The counter changes each time an expired session is replaced.
    */
   int knownGeneration() {
     return knownGeneration;
@@ -252,8 +254,9 @@ final class ZkClientSession {
   }
 
   /**
-   * Closes the session that a killed previous process left behind, if it is still alive, so that
-   * its ephemeral nodes are deleted now. The client then reconnects for its own session.
+   * Closes the session that a killed earlier process left behind, if that session is still alive.
+   * This deletes its ephemeral nodes without waiting for it to expire. The client then reconnects
+   * to create its own session.
    */
   private void closeAbandonedSession(ZkClientConnection source, boolean alive) {
     if (alive) {
@@ -266,8 +269,9 @@ final class ZkClientSession {
   }
 
   /**
-   * Handles the response to closeSession. Only this response confirms that the previous process's
-   * session is closed; if the connection breaks first, the client reconnects and tries again.
+   * Handles the response to closeSession. When the client is closing a session that a previous
+   * process left behind, only this response confirms the close. If the connection breaks before the
+   * response arrives, the client reconnects and tries again.
    */
   void onCloseSessionResponse(ZkClientConnection source, ReplyHeader header) {
     if (abandoned != null && header.err() == KeeperError.OK.code()) {
@@ -378,8 +382,8 @@ final class ZkClientSession {
   }
 
   /**
-   * Handles a failed connection attempt. Waiting operations fail once the session timeout has
-   * passed.
+   * Handles a failed connection attempt. If the client has been disconnected for longer than the
+   * session timeout, the operations that are waiting to be sent fail.
    */
   void onConnectFailed() {
     long downMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastConnectedNanos);
@@ -410,9 +414,9 @@ final class ZkClientSession {
   }
 
   /**
-   * Handles a failed SASL login. If no login ever succeeded, the config is wrong and the failure is
-   * final. Otherwise the server's users may be in the middle of an update, so the client
-   * reconnects.
+   * Handles a failed SASL login. If no login has ever succeeded, the client's credentials are wrong
+   * and the client fails permanently. Otherwise the client reconnects, because the server's user
+   * list may be in the middle of an update.
    */
   void onLoginFailed(ZkClientConnection source) {
     if (everEstablished) {

@@ -49,7 +49,10 @@ public record ZkClientSettings(
     identities = List.copyOf(identities);
   }
 
-  /** Creates a config with defaults for everything else. */
+  /**
+   * Creates a client config with the given chroot and session timeout, and defaults for all other
+   * fields.
+   */
   public ZkClientSettings(String chroot, int sessionTimeoutMs) {
     this(
         chroot,

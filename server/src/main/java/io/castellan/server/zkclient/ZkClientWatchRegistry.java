@@ -14,11 +14,14 @@ import java.util.Set;
 final class ZkClientWatchRegistry {
   /** The three watch kinds that setWatches distinguishes. */
   enum Kind {
-    /** Set by getData. */
+    /** A data watch, which getData sets. */
     DATA,
-    /** Set by exists. It is restored as a data watch if the node was found. */
+    /**
+     * A watch that exists sets. After a reconnect, it is restored as a data watch if the node
+     * existed when the watch was set.
+     */
     EXISTS,
-    /** Set by getChildren. */
+    /** A child watch, which getChildren sets. */
     CHILD
   }
 

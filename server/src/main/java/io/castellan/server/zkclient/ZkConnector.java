@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
 final class ZkConnector {
   private static final Logger log = LoggerFactory.getLogger(ZkConnector.class);
 
-  /** The pause after every server has been tried, as in Apache's client. */
+  /**
+   * How long the client waits after it has tried every server once, before it tries them again.
+   * Apache's client waits equally long.
+   */
   private static final int ROUND_PAUSE_MS = 1000;
 
   /**

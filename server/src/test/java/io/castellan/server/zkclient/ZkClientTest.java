@@ -221,7 +221,7 @@ final class ZkClientTest {
 
   /** A pause of the client's own process must not be mistaken for an unresponsive server. */
   @Test
-  void keepsConnectionOpenAfterClientEventLoopWasPaused() throws Exception {
+  void clientDoesNotDisconnectWhenItsOwnEventLoopPausesBeyondReadTimeout() throws Exception {
     recorder.next("CONNECTED");
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
     CompletableFuture<Void> pause = new CompletableFuture<>();
@@ -306,11 +306,12 @@ final class ZkClientTest {
   }
 
   /**
-   * Closing the previous process's session deletes its ephemeral nodes, even if the previous client
-   * is still alive and reconnects when the session is taken over.
+   * A new client closes the session of an earlier client, which must delete that session's
+   * ephemeral nodes. This must work even if the earlier client is still running and tries to
+   * reconnect to its session.
    */
   @Test
-  void closesSessionOfPreviousProcessBeforeOpeningNewSession() throws Exception {
+  void closesSessionLeftByEarlierClientBeforeOpeningNewSession() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     ZkSessionCredentials credentials =

@@ -357,12 +357,13 @@ class ApacheJuteConformanceTest {
     int rejections = 0;
     for (int size = 0; size < whole.length; size++) {
       byte[] truncated = Arrays.copyOf(whole, size);
-      // If a truncated Jute record still parses, it matches an older format with fewer fields. It
-      // is then serialized again in that format, or with a default value for the missing field.
+      // A truncated Jute record may still parse, because it looks like an older format with fewer
+      // fields. Serializing it again must then give the same bytes, possibly followed by a default
+      // value for the missing field.
       try {
         byte[] reserialized = reserialize(recordMapping, truncated);
-        // A CreateTxn that is truncated inside its last field still parses, and up to three of its
-        // bytes are ignored.
+        // Leave the last three bytes out of the comparison. A CreateTxn that is truncated inside
+        // its last field still parses, and the reader ignores that partial field.
         int compared = Math.max(0, size - 3);
         assertArrayEquals(
             Arrays.copyOf(truncated, compared),

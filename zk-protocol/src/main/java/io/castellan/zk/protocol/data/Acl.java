@@ -13,7 +13,7 @@ import java.util.List;
  * @param id the identity that the permissions are granted to
  */
 public record Acl(int perms, Id id) {
-  /** The minimum serialized size of an entry. */
+  /** The minimum serialized size of an ACL entry. */
   public static final int MIN_BYTES = 4 + Id.MIN_BYTES;
 
   /** The ACL that grants all permissions to everyone. */

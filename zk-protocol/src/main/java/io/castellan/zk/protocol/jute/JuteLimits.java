@@ -11,7 +11,10 @@ public final class JuteLimits {
   /** The default of {@code jute.maxbuffer}, in bytes. */
   public static final int DEFAULT_MAX_BUFFER_BYTES = 0xfffff;
 
-  /** The maximum length with the default config, in bytes. */
+  /**
+   * The maximum length of a serialized string or byte array under the default {@code
+   * jute.maxbuffer}, in bytes.
+   */
   public static final int DEFAULT_MAX_LENGTH_BYTES = 2 * DEFAULT_MAX_BUFFER_BYTES;
 
   private static final int SMALLEST_EXTRA_BYTES = 1024;

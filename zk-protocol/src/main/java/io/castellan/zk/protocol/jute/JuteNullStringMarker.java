@@ -1,12 +1,14 @@
 package io.castellan.zk.protocol.jute;
 
 /**
- * The marker for a null string in a record component that is never a Java {@code null}.
+ * A sentinel string that represents a null Jute string in fields that must never be a Java {@code
+ * null}.
  *
- * <p>Jute allows a null string anywhere, and some clients (kazoo) encode every empty string as one.
- * Apache ZooKeeper treats null and empty differently, and a follower must forward what it received,
- * so the difference has to survive decoding. {@link JuteReader#readStringOrMarker} returns the
- * marker for a length of -1, and {@link JuteWriter#writeString} encodes it as -1 again.
+ * <p>Jute allows a null string anywhere, and some clients (kazoo) encode every empty string as
+ * null. Apache ZooKeeper treats null and empty differently, and a follower must forward what it
+ * received, so the difference has to survive decoding. {@link JuteReader#readStringOrMarker}
+ * returns the marker for a length of -1, and {@link JuteWriter#writeString} encodes the marker as
+ * -1 again.
  */
 public final class JuteNullStringMarker {
   /**
@@ -23,7 +25,10 @@ public final class JuteNullStringMarker {
     return MARKER.equals(value);
   }
 
-  /** Returns a decoded string for a log line, with {@code "null"} in place of the marker. */
+  /**
+   * Returns the string in a form for logging: {@code "null"} if it is the marker that stands for a
+   * null string, and otherwise the string itself.
+   */
   public static String printable(String value) {
     return is(value) ? "null" : value;
   }

@@ -97,9 +97,9 @@ public final class Multi {
   }
 
   /**
-   * Returns the multi part for a create request. Inside a multi, the container flag turns any
-   * create opcode into createContainer; outside a multi, only the createContainer opcode creates a
-   * container.
+   * Converts a create request to an operation of a multi. Inside a multi, a create with the
+   * container flag makes a container whatever its opcode is. Outside a multi, only the
+   * createContainer opcode makes a container.
    */
   private static Part create(OpCode type, Create.Request create) {
     CreateMode mode = CreateMode.fromFlags(create.flags());

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     server, and exactly one in {@link Version#V1}
  */
 public record ElectionHello(@Nullable Version version, long serverId, List<String> addresses) {
-  /** The maximum total length of the addresses. */
+  /** The maximum total length, in bytes, of the election addresses in an initial message. */
   public static final int MAX_ADDRESS_BYTES = 2048;
 
   private static final String SEPARATOR = "|";
@@ -26,13 +26,13 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
   /** The protocol versions of the initial message that include addresses. */
   public enum Version {
     /**
-     * An initial message with one election address. Supported since ZooKeeper 3.4.6
-     * (ZOOKEEPER-107).
+     * The version of the initial message on the election port that carries one election address.
+     * Supported since ZooKeeper 3.4.6 (ZOOKEEPER-107).
      */
     V1(-65536),
     /**
-     * An initial message with any number of election addresses. Supported since ZooKeeper 3.6
-     * (ZOOKEEPER-3188).
+     * The version of the initial message on the election port that carries any number of election
+     * addresses. Supported since ZooKeeper 3.6 (ZOOKEEPER-3188).
      */
     V2(-65535);
 

@@ -35,7 +35,7 @@ public record ElectionMessage(
   /** The maximum length that a peer may declare for a notification. */
   public static final int MAX_BYTES = 512 * 1024;
 
-  /** The size of the shortest notification format. */
+  /** The size in bytes of a leader election notification in its shortest format. */
   public static final int MIN_BYTES = 28;
 
   private static final int BYTES_OF_3_4 = 40;

@@ -16,7 +16,10 @@ public enum PacketType {
   PING(5),
   /** A learner's request to revalidate a session, and the leader's response. */
   REVALIDATE(6),
-  /** The leader completes a sync request after sending all earlier commits. */
+  /**
+   * The leader's reply to a sync request that a learner forwarded. It is sent after all earlier
+   * commits.
+   */
   SYNC(7),
   /** The leader sends a committed transaction to an observer. */
   INFORM(8),

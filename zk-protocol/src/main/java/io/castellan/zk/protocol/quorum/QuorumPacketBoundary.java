@@ -64,7 +64,10 @@ public final class QuorumPacketBoundary {
     return true;
   }
 
-  /** Consumes a length field and returns its value, or 0 for a null field. */
+  /**
+   * Reads the next length prefix and returns it. Returns 0 for the length -1, which encodes a null
+   * field.
+   */
   private int nextLength(String description) {
     int length = buf.getInt(position);
     position += Integer.BYTES;

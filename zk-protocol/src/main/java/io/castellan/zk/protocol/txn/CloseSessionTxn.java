@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record CloseSessionTxn(@Nullable List<String> pathsToDelete) implements Txn {
   /**
-   * Reads the body of a closeSession transaction, if it has one. A transaction without a body may
-   * be followed directly by a 12-byte digest, plus up to three trailing bytes in a log. The
-   * digest's version field, 2, would then look like the path count of a body. The reader tells the
-   * two cases apart by size: two paths of at least two characters each do not fit in 12 to 15
+   * Reads the body of a closeSession transaction, which older releases omit. Without a body, the
+   * next bytes may be a 12-byte digest, followed in a log by up to three trailing bytes. The digest
+   * starts with its version, 2, which looks like the path count of a body. The reader tells them
+   * apart by size: a body with two paths of at least two characters each cannot fit in 12 to 15
    * bytes.
    */
   static CloseSessionTxn read(JuteReader reader) {

@@ -109,7 +109,7 @@ class ZkElectionWireFormatTest {
   }
 
   @Test
-  void detectsWhenInitialElectionMessageHasFullyArrived() {
+  void computesLengthOfInitialMessageFromPartiallyReceivedBytes() {
     for (ElectionHello hello :
         List.of(
             new ElectionHello(null, 7, List.of()),
