@@ -71,10 +71,10 @@ final class BrokerSupervisor implements AutoCloseable {
     try {
       broker = brokerStarter.start(logDirFailureCallback(attempt));
     } catch (Exception e) {
-      // Retry the broker's startup only after a disk failure. A StorageException indicates a disk
-      // failure only if it has a cause; otherwise it reports a problem such as a directory that
-      // belongs to another broker. If all log directories are already offline, any exception counts
-      // as a disk failure.
+      // Retry the broker's startup only after a disk failure. A failure counts as a disk failure if
+      // all log directories are offline, or if it is a StorageException with a cause. A
+      // StorageException without a cause reports a different problem, such as a directory that
+      // belongs to another broker.
       if (!failed && (!(e instanceof StorageException) || e.getCause() == null)) {
         throw e;
       }

@@ -94,8 +94,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Registers the data directories as fallbacks for extracting native libraries, because they are
-   * probably writable when the temporary directory is not.
+   * Lets native libraries be extracted into the data directories if the temporary directory cannot
+   * be used. The data directories are likely to be writable.
    */
   private static void prepareNativeLibraries(
       @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {

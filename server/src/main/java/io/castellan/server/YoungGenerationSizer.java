@@ -46,9 +46,9 @@ final class YoungGenerationSizer {
   private static final long TARGET_OLD_GEN_BYTES = 96 << 20;
 
   /**
-   * The number of consecutive failed attempts to enlarge the young generation after which no more
-   * are made. An attempt can fail because garbage in the old generation counts as live, or because
-   * the JVM skips a requested collection while native code holds an array.
+   * Castellan stops trying to enlarge the young generation after this many consecutive failures. An
+   * attempt can fail because garbage in the old generation counts as live data, or because the JVM
+   * skips a requested collection while native code holds an array.
    */
   private static final int MAX_ATTEMPTS = 3;
 

@@ -165,8 +165,8 @@ class KafkaAclAuthorizerIntegrationTest {
               Map.of(new ConfigResource(ConfigResource.Type.BROKER, "1"), List.of(set)))
           .all()
           .get();
-      // Collect the warnings that the config update logs. They come before the update's final log
-      // line, which is recognized by the text "perBrokerKeys".
+      // Collect the warnings that the config update logs. Stop at the update's last log line, which
+      // contains "perBrokerKeys".
       for (String line = next(lines); !line.contains("perBrokerKeys=["); line = next(lines)) {
         warnings.add(line);
       }

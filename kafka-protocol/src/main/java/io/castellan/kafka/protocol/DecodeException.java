@@ -27,8 +27,8 @@ public final class DecodeException extends RuntimeException {
   }
 
   private DecodeException(String path, String detail, @Nullable DecodeException cause) {
-    // Record a stack trace only if there is no cause. An exception with a cause is just a copy of
-    // that cause with a longer field path, and the cause already has the stack trace.
+    // Capture a stack trace only for the original exception. An exception with a cause only repeats
+    // that cause with a longer path to the malformed field.
     super(path.isEmpty() ? detail : path + ": " + detail, cause, false, cause == null);
     this.path = path;
     this.detail = detail;

@@ -28,7 +28,10 @@ public interface SaslClientLogin {
      */
     byte[] evaluateChallenge(byte[] challenge) throws SaslException;
 
-    /** Returns whether the client has no more tokens to send. */
+    /**
+     * Returns whether the SASL client has completed its side of the authentication and has no more
+     * tokens to send.
+     */
     boolean isComplete();
   }
 }

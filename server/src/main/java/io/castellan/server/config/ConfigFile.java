@@ -143,7 +143,7 @@ final class ConfigFile {
     return entry == null ? key : entry.toString();
   }
 
-  /** Returns the line numbers and warnings that later stages of config loading need. */
+  /** Returns the line number of each config key and the warnings about this config file. */
   ConfigFileDiagnostics diagnostics(String product, @Nullable String literalChroot) {
     Map<String, Integer> lines = new LinkedHashMap<>();
     byKey.forEach((key, entry) -> lines.put(key, entry.line()));
@@ -160,9 +160,9 @@ final class ConfigFile {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      // If the server uses any value as Apache Kafka or Apache ZooKeeper would parse it, tell the
-      // operator to read the other warnings before correcting the line. The correction could point
-      // the server away from its existing data.
+      // The warning asks the operator to correct the non-standard lines. If the server kept
+      // Apache's reading of a line, correcting it could point the server away from its existing
+      // data. In that case, refer the operator to the other warnings first.
       boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
           ConfigFileCharsetDecoder.differenceWarning(path, product, differences)

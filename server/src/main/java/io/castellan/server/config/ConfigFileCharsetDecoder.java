@@ -40,8 +40,8 @@ public final class ConfigFileCharsetDecoder {
    */
   public record Line(String text, Charset charset) {
     /**
-     * Returns part of this line as it would be decoded with the given charset. This gives a
-     * password the same value as in a program that reads the file with that charset, such as Apache
+     * Returns part of this line, decoded with the given charset instead of the detected one. A
+     * password then has the same value as in a program that uses that charset, such as Apache
      * Kafka. Text from a UTF-16 file is returned unchanged, because such a program cannot read the
      * file at all.
      */
@@ -177,8 +177,8 @@ public final class ConfigFileCharsetDecoder {
       return text.toString().getBytes(charset);
     }
     // A byte order mark makes Apache Kafka and Apache ZooKeeper misread the key on the first line.
-    // Keep the mark only if the edit left the first line in place, so that it never corrupts a
-    // different key.
+    // If the edit put another line first, drop the mark so that it does not corrupt that line's
+    // key.
     boolean marked = byteOrderMark && !lines.isEmpty() && edited.indexOf(lines.get(0)) == 0;
     StringBuilder text = new StringBuilder(marked ? "\u00ef\u00bb\u00bf" : "");
     edited.forEach(line -> text.append(line.readAs(ISO_8859_1, line.text())).append('\n'));
@@ -192,9 +192,9 @@ public final class ConfigFileCharsetDecoder {
     if (!isValid(line, UTF_8)) {
       return charset;
     }
-    // A GBK line can also happen to be valid UTF-8, but it then decodes to two-byte characters,
-    // whereas Chinese text in UTF-8 has three bytes per character. So in a GBK file, read a line as
-    // GBK if it has no three-byte UTF-8 character.
+    // A line of GBK text can happen to be valid UTF-8 as well. Read as UTF-8, such a line has only
+    // one-byte and two-byte characters, whereas real Chinese UTF-8 has three-byte characters. In a
+    // GBK file, such a line is therefore read as GBK.
     boolean twoByte = new String(line, UTF_8).chars().allMatch(c -> c < 0x800);
     return twoByte && charset.name().equals(GBK) && isValid(line, charset) ? charset : UTF_8;
   }

@@ -48,13 +48,18 @@ public final class ConfigProviderResolver {
   private static final Pattern REFERENCE =
       Pattern.compile("\\$\\{(?<name>[^}:]*):(?:(?<path>[^}:]*):)?(?<key>[^}]*)}");
 
-  /** One configured provider. */
+  /** A config provider that is listed in {@code config.providers}. */
   private interface Provider {
-    /** Returns the value of a key, or null. */
+    /**
+     * Returns the value that this config provider has for a path and key, or null if it has none.
+     */
     @Nullable String find(String path, String key) throws IOException;
   }
 
-  /** Looks up the config entries that list and define the providers. */
+  /**
+   * Looks up the value of {@code config.providers} and of the keys that define each config
+   * provider.
+   */
   private final Function<String, @Nullable String> entries;
 
   private final Map<String, String> environment;

@@ -55,13 +55,13 @@ public final class ConfigTable {
     return ZooHolder.TABLE;
   }
 
-  /** Returns the key with this name, or null. */
+  /** Returns the definition of the config key with this name, or null if it is unknown. */
   public @Nullable ConfigKey find(String name) {
     String line = lines.get(name);
     return line == null ? null : parsed.computeIfAbsent(name, n -> rowParser.read(fields(line)));
   }
 
-  /** Returns the key with this name, which must exist. */
+  /** Returns the definition of the config key with this name, which must exist. */
   public ConfigKey get(String name) {
     ConfigKey key = find(name);
     if (key == null) {

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 enum ConfigValueSyntax {
   /**
-   * Numbers, names, addresses and lists of them. Comments and quotes are stripped, and whitespace
-   * and punctuation are normalized.
+   * The syntax of plain config values: numbers, names, addresses and lists of them. Comments and
+   * quotes are stripped, and whitespace and punctuation are normalized.
    */
   PLAIN,
   /** A file name. Comments and quotes are stripped. */
@@ -33,11 +33,14 @@ enum ConfigValueSyntax {
    * distinguished name is taken verbatim.
    */
   PRINCIPALS,
-  /** Distinguished names, rules and regular expressions, which are taken verbatim. */
+  /**
+   * The syntax of free-text config values, such as distinguished names, rules and regular
+   * expressions. Such values are read verbatim.
+   */
   FREE_TEXT,
   /**
-   * Passwords and the values of unknown keys, which may be passwords. They are taken verbatim and
-   * never shown.
+   * The syntax of secret values: passwords, and values of unknown keys, which may be passwords.
+   * Such values are read verbatim and never displayed.
    */
   SECRET;
 
@@ -61,7 +64,10 @@ enum ConfigValueSyntax {
 
   private static final String AUTHORIZER = "authorizer.";
 
-  /** Returns the syntax for a key of server.properties or a client properties file. */
+  /**
+   * Returns the syntax rules for parsing the value of a key in server.properties or a client
+   * properties file.
+   */
   static ConfigValueSyntax ofKafka(String key) {
     String name = Settings.withoutListener(key);
     if (ConfigProviderResolver.isProviderDefinitionKey(name)) {
@@ -87,7 +93,9 @@ enum ConfigValueSyntax {
     return syntax == PLAIN && text && label ? LABEL : syntax;
   }
 
-  /** Returns the syntax for a key of zoo.cfg or its dynamic file. */
+  /**
+   * Returns the syntax rules for parsing the value of a key in zoo.cfg or its dynamic config file.
+   */
   static ConfigValueSyntax ofZooKeeper(String key) {
     if (Membership.isMembershipKey(key) || key.startsWith("authProvider.")) {
       return PLAIN;
@@ -115,8 +123,9 @@ enum ConfigValueSyntax {
   }
 
   /**
-   * Returns the syntax to use for one value: {@link #FREE_TEXT} for a principal list that contains
-   * a distinguished name, otherwise this syntax.
+   * Returns the syntax rules for parsing a particular config value. These are normally the rules of
+   * its key, but a principal list that contains a distinguished name is parsed as {@link
+   * #FREE_TEXT}.
    */
   ConfigValueSyntax of(String rest) {
     if (this != PRINCIPALS) {

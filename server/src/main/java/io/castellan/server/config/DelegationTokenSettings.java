@@ -15,8 +15,8 @@ public record DelegationTokenSettings(
     @Nullable String secretKey, long maxLifetimeMs, long expiryTimeMs, long expiryCheckIntervalMs) {
 
   /**
-   * Reads the config. {@code delegation.token.master.key} applies if the newer secret key is not
-   * set.
+   * Reads the delegation token config. The older {@code delegation.token.master.key} is used if
+   * {@code delegation.token.secret.key} is not set.
    */
   public static DelegationTokenSettings of(Settings settings) {
     String secretKey = settings.text("delegation.token.secret.key");

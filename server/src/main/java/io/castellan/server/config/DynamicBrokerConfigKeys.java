@@ -39,8 +39,8 @@ public final class DynamicBrokerConfigKeys {
   private static final String NETWORK_THREADS = "num.network.threads";
 
   /**
-   * Config keys that can be updated dynamically since Apache Kafka 4.0. Castellan's key table
-   * follows 3.9 and lists them as read-only.
+   * Config keys that became dynamic in Apache Kafka 4.0. Castellan's config definitions follow
+   * Kafka 3.9, so they list these keys as read-only.
    */
   private static final Set<String> DYNAMIC_SINCE_4 =
       Set.of(
@@ -138,8 +138,8 @@ public final class DynamicBrokerConfigKeys {
   }
 
   /**
-   * Returns whether a key is a per-broker key that Castellan supports: the listener addresses, and
-   * the security config for listeners that are opened later.
+   * Returns whether Castellan supports a config key that can only be updated per broker. These keys
+   * set the listener addresses and the security config of newly opened listeners.
    */
   private static boolean isSupportedPerBrokerKey(String key) {
     ConfigKey known = ConfigTable.broker().find(key);

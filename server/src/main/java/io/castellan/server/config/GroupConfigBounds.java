@@ -6,10 +6,10 @@ import java.util.Map;
  * The range that the broker allows for one group config key. The broker's own value, which groups
  * inherit, must also be in this range.
  *
- * @param minKey the broker key for the minimum, which is {@link Integer#MIN_VALUE} if that key does
- *     not exist
- * @param maxKey the broker key for the maximum, which is {@link Integer#MAX_VALUE} if that key does
- *     not exist
+ * @param minKey the name of the broker config key that sets the minimum. If no such key exists, the
+ *     minimum is {@link Integer#MIN_VALUE}
+ * @param maxKey the name of the broker config key that sets the maximum. If no such key exists, the
+ *     maximum is {@link Integer#MAX_VALUE}
  */
 record GroupConfigBounds(String minKey, int min, String maxKey, int max) {
 

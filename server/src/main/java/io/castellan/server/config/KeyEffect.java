@@ -114,7 +114,9 @@ public enum KeyEffect {
     this.reason = reason;
   }
 
-  /** Returns why the key has no effect, phrased as the end of a sentence. */
+  /**
+   * Returns the reason that the config key has no effect in Castellan, for use in a log message.
+   */
   public String reason() {
     return reason;
   }

@@ -4,7 +4,9 @@ package io.castellan.server.config;
 public enum KeyScope {
   /** The key is read-only: changing it requires editing the config file and restarting. */
   READ_ONLY,
-  /** Can be updated per broker. */
+  /**
+   * The config key can be updated dynamically for one broker, but not as a cluster-wide default.
+   */
   PER_BROKER,
   /** Can be updated per broker or as a cluster-wide default (KIP-226). */
   CLUSTER_WIDE

@@ -58,7 +58,10 @@ final class LenientPropertiesParser {
    */
   private final String text;
 
-  /** The end position of each joined line in {@link #text}. */
+  /**
+   * The position in {@link #text} at which each of the property's lines ends, after continuation
+   * lines have been joined.
+   */
   private final List<Integer> lineEnds = new ArrayList<>();
 
   private int position;
@@ -165,9 +168,9 @@ final class LenientPropertiesParser {
       skipBlanks();
       toHalfWidthAndRecord(text.charAt(position++));
     }
-    // A no-break space after the "=" could be the first character of a password or other verbatim
-    // value, so it is normally kept. It is skipped as padding only if there is also non-ASCII
-    // whitespace right after the key.
+    // A no-break space after the "=" is kept in a password or other verbatim value, because it
+    // could be part of the value. The exception is a line that also has non-ASCII whitespace right
+    // after the key, which suggests that both spaces are just padding.
     boolean nonAsciiAfterKey = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
     if (!syntax.isVerbatim() || (nonAsciiAfterKey && isBlank(text.charAt(keyEnd)))) {
       skipBlanks();
@@ -241,9 +244,9 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Trims trailing whitespace from a value. Plain ASCII whitespace at the end of the line is kept,
-   * as in Apache Kafka and Apache ZooKeeper, and is trimmed later when the value is converted to
-   * its type.
+   * Trims trailing whitespace from a value if a comment follows it or the whitespace includes a
+   * non-ASCII space. Other trailing whitespace is kept, as in Apache Kafka and Apache ZooKeeper,
+   * until the value is converted to its type.
    */
   private void trimEnd(StringBuilder value, boolean beforeComment) {
     int end = value.length();
@@ -312,8 +315,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Returns how many lines of the file the current entry spans up to the given position in its
-   * joined text.
+   * Returns how many lines of the file the current property occupies, up to the given position. The
+   * position is an index into the property's text after its continuation lines have been joined.
    */
   private int linesUpTo(int at) {
     int count = 1;

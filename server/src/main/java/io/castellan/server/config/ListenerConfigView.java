@@ -63,12 +63,18 @@ public record ListenerConfigView(Settings settings, String listener) {
     return "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
   }
 
-  /** Returns the value set for this listener only, or null. */
+  /**
+   * Returns the value of a config key that is set with this listener's {@code listener.name.}
+   * prefix, or null if there is none.
+   */
   @Nullable String listenerOverride(String key) {
     return settings.originals().get(prefix() + key);
   }
 
-  /** Returns the value as text, or null if it is unset and has no default. */
+  /**
+   * Returns a config key's value for this listener as text, falling back to the broker-wide value.
+   * Returns null if the key is unset and has no default.
+   */
   @Nullable String text(String key) {
     String override = listenerOverride(key);
     return override != null ? override : settings.text(key);
@@ -79,7 +85,7 @@ public record ListenerConfigView(Settings settings, String listener) {
     return text == null ? "" : text.trim();
   }
 
-  /** Returns the value without trimming it, or an empty string if it is unset. */
+  /** Returns a secret config value without trimming it, or an empty string if it is unset. */
   String secret(String key) {
     String text = text(key);
     return text == null ? "" : text;
@@ -105,7 +111,10 @@ public record ListenerConfigView(Settings settings, String listener) {
     return override == null ? number(key) : ((Number) settings.parse(key, override)).longValue();
   }
 
-  /** Returns the value set for one mechanism of this listener only, or null. */
+  /**
+   * Returns the value of a config key that is set with both this listener's prefix and the given
+   * SASL mechanism's prefix, or null if there is none.
+   */
   @Nullable String mechanismOverride(String mechanism, String key) {
     return listenerOverride(mechanism.toLowerCase(Locale.ROOT) + "." + key);
   }

@@ -75,9 +75,10 @@ final class LiteralConfigParsingFallback {
   }
 
   /**
-   * Chooses the effective log directories and broker id of a server.properties.
+   * Chooses the log directories and broker id to use where Castellan and Apache Kafka parse
+   * server.properties differently.
    *
-   * @throws ConfigException for an ambiguous path that does not exist yet
+   * @throws ConfigException if a path is ambiguous and does not exist yet
    */
   static void resolveBroker(ConfigFile file) {
     Map<String, String> intended = resolved(file.values());
@@ -130,10 +131,11 @@ final class LiteralConfigParsingFallback {
 
   /**
    * Returns whether Apache Kafka could connect to ZooKeeper with this {@code zookeeper.connect}
-   * value. An invalid port prevents Apache Kafka from starting, whereas a host that does not
-   * resolve is skipped. For example, it cannot connect with {@code zk:2181 # not /kafka}. No broker
-   * can then have used the chroot {@code /kafka} through this value, so any data there belongs to
-   * another cluster.
+   * value. Apache Kafka fails to start on an invalid port, and skips a host that does not resolve.
+   *
+   * <p>For example, {@code zk:2181 # not /kafka} has an invalid port. No Apache Kafka broker can
+   * have run with that value, so any data under the chroot {@code /kafka} belongs to another
+   * cluster.
    */
   private static boolean hasUsableServer(String connect) {
     boolean usable = false;
@@ -167,8 +169,8 @@ final class LiteralConfigParsingFallback {
       return;
     }
     if (literal != null && !literal.equals("-1") && !literal.equals(stored)) {
-      // The broker id in meta.properties differs from the configured id, under both Castellan's
-      // lenient parsing and Apache Kafka's strict parsing. Startup reports the mismatch later.
+      // The broker id in meta.properties differs from the configured id, however the config file is
+      // parsed. A later startup step reports the mismatch.
       return;
     }
     String key = file.values().containsKey(BROKER_ID) ? BROKER_ID : NODE_ID;
@@ -189,8 +191,9 @@ final class LiteralConfigParsingFallback {
   }
 
   /**
-   * Returns whether a log directory that server.properties does not name, such as the default one,
-   * belongs to this broker, judging by the ids in its meta.properties.
+   * Returns whether the broker id and cluster id in a log directory's meta.properties match this
+   * broker. Used for a directory that server.properties does not name, such as the default log
+   * directory.
    */
   private static boolean belongsToThisBroker(
       Path dir, Map<String, String> literal, List<Path> intended) {
@@ -249,9 +252,9 @@ final class LiteralConfigParsingFallback {
   }
 
   /**
-   * Fails startup if the locale cannot encode a data directory's name and such a directory may
-   * exist, because starting without it could hide its data. The name checked is the one that Apache
-   * Kafka or Apache ZooKeeper would read from the config file.
+   * Fails startup if a data directory may exist under a name that the process's locale cannot
+   * encode. The server could not open that directory and would start without its data. The name is
+   * checked as Apache Kafka or Apache ZooKeeper would parse it from the config file.
    */
   private static void rejectIfUnencodable(ConfigFile file, String key, String literal) {
     try {
@@ -341,7 +344,8 @@ final class LiteralConfigParsingFallback {
     try {
       return ConfigProviderResolver.resolve(values, System.getenv());
     } catch (ConfigException e) {
-      // An unresolvable config provider reference is reported later in startup.
+      // Use the unresolved values for now. A later startup step reports the config provider
+      // reference that cannot be resolved.
       return values;
     }
   }

@@ -193,7 +193,10 @@ public record Membership(
     return at(0).equals(other.at(0));
   }
 
-  /** Returns the config in the format sent to other servers and to clients. */
+  /**
+   * Returns the ensemble config as text, in the format that is sent to other servers and to
+   * clients.
+   */
   public String text() {
     return String.join("\n", lines()) + "\n" + VERSION + "=" + Long.toHexString(version);
   }

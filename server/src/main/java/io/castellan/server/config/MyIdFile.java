@@ -15,9 +15,9 @@ final class MyIdFile {
   private MyIdFile() {}
 
   /**
-   * Reads and validates the id.
+   * Reads and validates the server id in the myid file.
    *
-   * @param ids the ids of the server lines
+   * @param ids the ids of the {@code server.N} lines
    * @throws ConfigException unless the file contains one of them
    */
   static long read(Path dataDir, List<Long> ids, Consumer<String> warnings) {
@@ -62,7 +62,8 @@ final class MyIdFile {
   }
 
   /**
-   * Returns the id as written, without validation; empty if there is none.
+   * Returns the server id as written in the myid file, without validation, or an empty string if
+   * the file has none.
    *
    * @throws ConfigException if the file cannot be read
    */

@@ -76,7 +76,8 @@ public record ServerLine(
   }
 
   /**
-   * Returns the value as Apache ZooKeeper writes it, with an explicit role and sorted addresses.
+   * Returns the value of this {@code server.N} line as Apache ZooKeeper writes it, with an explicit
+   * role and sorted addresses.
    */
   public String text() {
     List<String> hosts = new ArrayList<>();
@@ -128,7 +129,10 @@ public record ServerLine(
     return port;
   }
 
-  /** Splits at the colons outside brackets, and removes the brackets of an IPv6 address. */
+  /**
+   * Splits an address such as {@code [::1]:2888:3888} into its host and ports, and removes the
+   * brackets of an IPv6 host.
+   */
   private static List<String> split(String text) {
     List<String> parts = new ArrayList<>();
     String rest = text;

@@ -98,7 +98,7 @@ public final class Settings {
     return diagnostics;
   }
 
-  /** Returns the table that defines the keys. */
+  /** Returns the definitions of the config keys. */
   public ConfigTable table() {
     return table;
   }
@@ -108,7 +108,7 @@ public final class Settings {
     return originals.containsKey(name);
   }
 
-  /** Returns the value as text, or null if it is unset and has no default. */
+  /** Returns a config key's value as text, or null if the key is unset and has no default. */
   public @Nullable String text(String name) {
     String set = originals.get(name);
     return set != null ? set : defaults.apply(table.get(name));

@@ -42,7 +42,8 @@ public record SocketLimits(
   private static final String EVENT_LOOPS_PROPERTY = "castellan.network.threads";
 
   /**
-   * Reads the limits from the static or the effective broker config.
+   * Reads the socket options and connection limits from the broker config, with or without its
+   * dynamic overrides.
    *
    * @throws ConfigException with a one-line message that names the key
    */
@@ -94,12 +95,13 @@ public record SocketLimits(
   }
 
   /**
-   * Returns the number of event loops. By default one core is left for lanes, the JIT compiler and
-   * the OS, because loops that compete for a core cause needless wake-ups. {@code
-   * num.network.threads} is ignored, since an event loop also does the work of Apache Kafka's
-   * {@code num.io.threads}, and most files still have the sample value of 3.
+   * Returns the number of event loops. The default leaves one core free for lanes, the JIT compiler
+   * and the OS, because event loops that compete for a core cause needless wake-ups.
    *
-   * @param configured the system property's value, or null
+   * <p>{@code num.network.threads} is ignored for two reasons: an event loop also does the work of
+   * Apache Kafka's I/O threads, and most config files still have the sample value of 3.
+   *
+   * @param configured the value of the system property that sets the number of event loops, or null
    */
   static int eventLoops(@Nullable String configured, int cores) {
     if (configured == null) {

@@ -10,13 +10,13 @@ import java.util.Set;
  */
 public enum TextRelease {
   /**
-   * The output of ZooKeeper 3.4: latencies are integers and {@code mntr} prints 16 lines. Without a
-   * whitelist, all commands except wchp and wchc are allowed.
+   * The four-letter word output of ZooKeeper 3.4: latencies are integers and {@code mntr} prints 16
+   * lines. Without a whitelist, all commands except wchp and wchc are allowed.
    */
   R3_4("3.4", "3.4.14", Set.of("dirs", "hash")),
   /**
-   * The output of ZooKeeper 3.5, which adds data directory sizes to that of 3.4 and lists
-   * connections in the {@code dump} command.
+   * The four-letter word output of ZooKeeper 3.5. Compared with 3.4, it adds data directory sizes,
+   * and the {@code dump} command lists connections.
    */
   R3_5("3.5", "3.5.10", Set.of("hash")),
   /** The full four-letter word output of ZooKeeper 3.6 and later. */
@@ -35,7 +35,7 @@ public enum TextRelease {
     this.unknownWords = unknownWords;
   }
 
-  /** Returns the version string to report. */
+  /** Returns the ZooKeeper version string that four-letter word commands report. */
   public String version() {
     return version;
   }

@@ -168,8 +168,9 @@ public record TopicConfig(
   }
 
   /**
-   * Returns the broker key to inherit from: the first that is set, otherwise the last, or null if
-   * there is none.
+   * Returns the name of the broker config key that supplies a topic config's default. If there are
+   * several, such as {@code log.retention.ms} and {@code log.retention.hours}, returns the first
+   * that is set, or the last if none is set. Returns null if no broker key supplies the default.
    */
   static @Nullable String inheritedFrom(ConfigKey key, Settings broker) {
     String last = null;

@@ -17,7 +17,10 @@ record ZkAuthProviders(Set<String> schemes, Set<String> superUsers) {
   static final String ENSEMBLE = "ensemble";
   static final String SASL_CLASS = "org.apache.zookeeper.server.auth.SASLAuthenticationProvider";
 
-  /** The prefix under which {@link ZooCfgSystemPropertyMerger} stores the provider keys. */
+  /**
+   * The prefix of the config keys that name authentication providers, as {@link
+   * ZooCfgSystemPropertyMerger} stores them.
+   */
   static final String PREFIX = "zookeeper.authProvider.";
 
   private static final String SUPER_USER = "zookeeper.superUser";
@@ -38,7 +41,7 @@ record ZkAuthProviders(Set<String> schemes, Set<String> superUsers) {
           X509);
 
   /**
-   * Reads the providers from the config.
+   * Reads the ZooKeeper authentication providers from the config.
    *
    * @throws ConfigException for a provider class that is not built into Apache ZooKeeper
    */

@@ -87,8 +87,8 @@ final class ZkClientTlsConfigReader {
   }
 
   /**
-   * Returns the key's value if it is set, otherwise the system property, the key's default or an
-   * empty string, in that order.
+   * Returns the first available value of a ZooKeeper client TLS setting: the configured value, the
+   * system property, or the default. Returns an empty string if there is none.
    */
   private String value(String key, String property) {
     String text = settings.isSet(PREFIX + key) ? null : systemProperties.getProperty(property);

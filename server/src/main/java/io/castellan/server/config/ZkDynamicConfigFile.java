@@ -40,7 +40,8 @@ public final class ZkDynamicConfigFile {
   }
 
   /**
-   * Reads the membership that a server would use if it started now.
+   * Reads from zoo.cfg and its dynamic config files the ensemble membership that a server would use
+   * if it started now.
    *
    * @throws ConfigException if the files are invalid
    */
@@ -57,7 +58,10 @@ public final class ZkDynamicConfigFile {
     return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic." + Long.toHexString(version));
   }
 
-  /** Returns the path of the file for a proposed config. */
+  /**
+   * Returns the path of the {@code .dynamic.next} file, which holds an ensemble config that has
+   * been proposed but not yet committed.
+   */
   public static Path nextPath(Path zooCfg) {
     return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic.next");
   }
@@ -113,7 +117,10 @@ public final class ZkDynamicConfigFile {
     return escaped.toString();
   }
 
-  /** Returns whether a key is removed from zoo.cfg when a dynamic file is introduced. */
+  /**
+   * Returns whether a key must be removed from zoo.cfg when the ensemble membership moves to a
+   * dynamic config file.
+   */
   private static boolean isReplacedByDynamicFile(String key) {
     return Membership.isMembershipKey(key) || key.equals(KEY) || key.equals("peerType");
   }

@@ -5,14 +5,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds on the work and memory that one ZooKeeper request can cause. {@code jute.maxbuffer} bounds
- * the request itself; these limits cover what can be much larger than the request.
+ * Limits on the work and memory that one ZooKeeper request can cause. {@code jute.maxbuffer} limits
+ * only the size of the request itself, but a small request can produce much more data.
  *
- * @param maxMultiOps operations in one multi or multiRead
- * @param maxMultiReadBytes size of a multiRead response
- * @param maxAclExpansionBytes size of the ACL entries that replace {@code auth} in one request
- * @param maxIdentities identities of one connection
- * @param maxIdentityBytes total size of these identities, which accompany every forwarded write
+ * @param maxMultiOps the maximum number of operations in one multi or multiRead
+ * @param maxMultiReadBytes the maximum size of a multiRead response
+ * @param maxAclExpansionBytes the maximum size of the ACL entries that the {@code auth} scheme
+ *     expands to in one request
+ * @param maxIdentities the maximum number of authenticated identities of one connection
+ * @param maxIdentityBytes the maximum total size of these identities, which are sent with every
+ *     write that is forwarded to the leader
  */
 public record ZkRequestLimits(
     int maxMultiOps,
@@ -35,7 +37,10 @@ public record ZkRequestLimits(
   /** The system property for {@link #maxIdentityBytes}. */
   public static final String IDENTITY_BYTES = "castellan.zk.max.identity.bytes";
 
-  /** The limits if no property is set and {@code jute.maxbuffer} has its default. */
+  /**
+   * The default request limits, which apply if neither their system properties nor {@code
+   * jute.maxbuffer} are set.
+   */
   public static final ZkRequestLimits DEFAULT =
       of(JuteLimits.DEFAULT_MAX_BUFFER_BYTES, name -> null);
 

@@ -29,11 +29,12 @@ public record ZooAuth(
   private static final String DIGEST = "zookeeper.DigestAuthenticationProvider.";
 
   /**
-   * The user name and password scheme.
+   * The config of ZooKeeper's {@code digest} authentication scheme, which uses a user name and
+   * password.
    *
    * @param enabled whether the scheme is enabled
    * @param algorithm the digest algorithm, such as {@code SHA1}
-   * @param superDigest {@code name:digest} of the super user, or empty; secret
+   * @param superDigest {@code name:digest} of the super user, or empty; this value is secret
    */
   public record Digest(boolean enabled, String algorithm, String superDigest) {
     /** Omits the secret. */
@@ -50,7 +51,7 @@ public record ZooAuth(
   }
 
   /**
-   * The client certificate scheme.
+   * The config of ZooKeeper's {@code x509} authentication scheme, which uses client certificates.
    *
    * @param enabled whether the scheme is enabled
    * @param superUser the certificate subject of the super user, or empty
@@ -58,7 +59,8 @@ public record ZooAuth(
   public record Certificates(boolean enabled, String superUser) {}
 
   /**
-   * The scheme with which a client checks that it is connected to the right ensemble.
+   * The config of ZooKeeper's {@code ensemble} authentication scheme, with which a client checks
+   * that it is connected to the right ensemble.
    *
    * @param enabled whether the scheme is enabled
    * @param names the accepted ensemble names; empty to accept any name
@@ -119,7 +121,10 @@ public record ZooAuth(
     return requireSchemes("zookeeper.enforce.auth.schemes", schemes, providers);
   }
 
-  /** Rejects a required scheme that is not enabled, because it would lock out every client. */
+  /**
+   * Rejects a config that requires an authentication scheme that is not enabled, because no client
+   * could then authenticate.
+   */
   private static Required requireSchemes(
       String key, List<String> schemes, ZkAuthProviders providers) {
     for (String scheme : schemes) {

@@ -20,9 +20,9 @@ public record ZooLimits(
     int maxRecordExtraBytes,
     int sessionlessTimeoutMs,
     ZooThrottle throttle) {
-  // A transaction log record can be larger than the request that caused it (ZOOKEEPER-1513). The
-  // allowed excess defaults to jute.maxbuffer bytes, as in Apache ZooKeeper. A configured excess
-  // below this constant is raised to it.
+  // The minimum for jute.maxbuffer.extrasize; a lower value is raised to it. That setting lets a
+  // transaction log record be larger than the request that caused it (ZOOKEEPER-1513). It defaults
+  // to jute.maxbuffer, as in Apache ZooKeeper.
   private static final int MIN_EXTRA_BYTES = 1024;
 
   static ZooLimits of(Settings settings) {

@@ -12,7 +12,7 @@ public interface HttpBodyConsumer {
    */
   void onChunk(ByteBuf chunk, Runnable next);
 
-  /** Called after the last chunk. */
+  /** Called after the last chunk of the HTTP request body. */
   void onEnd();
 
   /** Called if the connection closes before the end of the body. No response can be sent. */

@@ -131,8 +131,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     backpressure.setPaused(isBusy());
     if (inputDrained && !isBusy()) {
-      // The client has stopped sending, and either all responses are sent or its last request is
-      // incomplete.
+      // Close the connection, because the client has stopped sending and every complete request has
+      // received its response.
       close();
     }
   }
@@ -261,7 +261,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             if (requestContext.method().equals(HttpMethod.HEAD.name())) {
               fileChannel.close();
             } else {
-              // TLS cannot use zero-copy transfer.
+              // Send the file with zero copy, unless the connection uses TLS, which has to encrypt
+              // the bytes in memory.
               channel.write(
                   tls() == null
                       ? new DefaultFileRegion(fileChannel, 0, size)
@@ -318,8 +319,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Runs an action for the current request on the event loop, or runs the fallback if that request
-   * has already ended.
+   * Runs {@code action} on the event loop if the given HTTP request is still in progress. Otherwise
+   * runs {@code ifRequestEnded}.
    */
   private void runOnEventLoop(
       HttpRequestContext requestContext, Runnable action, Runnable ifRequestEnded) {

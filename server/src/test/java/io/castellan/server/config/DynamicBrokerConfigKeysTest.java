@@ -18,10 +18,10 @@ class DynamicBrokerConfigKeysTest {
             .filter(key -> key.effect() == KeyEffect.OBEYED && !key.isReadOnly())
             .map(ConfigKey::name)
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect(name))
-            // Some config properties take effect only when they have a listener prefix.
+            // Skip the config properties that take effect when they have a listener prefix.
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x." + name))
-            // Other config properties take effect only when they have both a listener and a SASL
-            // mechanism prefix.
+            // Skip the config properties that take effect when they have both a listener prefix and
+            // a SASL mechanism prefix.
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect("listener.name.x.plain." + name))
             .toList();
 

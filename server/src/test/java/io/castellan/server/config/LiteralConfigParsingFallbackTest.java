@@ -50,7 +50,8 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void malformedLogDirsLineIsIgnoredIfFallbackDirectoryHoldsBrokerData() throws IOException {
+  void exportPrefixedLogDirsLineIsIgnoredIfLogDirPropertyPointsToExistingBrokerData()
+      throws IOException {
     brokerData("fallback", 1, "c");
 
     for (String hidden : List.of("\ufefflog.dirs=", "export log.dirs=", "log.dirs＝")) {
@@ -62,7 +63,8 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void malformedLogDirsLineIsUsedIfFallbackDirectoryBelongsToAnotherBroker() throws IOException {
+  void exportPrefixedLogDirsLineIsUsedIfLogDirPropertyPointsToAnotherBrokersData()
+      throws IOException {
     brokerData("fallback", 1, "c");
     String hidden = "export log.dirs=@/data\nlog.dir=@/fallback\n";
     List<Path> intended = List.of(dir.resolve("data"));
@@ -74,7 +76,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void brokerIdLineAfterByteOrderMarkIsIgnoredIfMetaPropertiesHasGeneratedId() throws IOException {
+  void brokerIdPrecededByByteOrderMarkYieldsToGeneratedIdInMetaProperties() throws IOException {
     String text = "\ufeffbroker.id=7\nlog.dirs=@/data\n" + CONNECT;
     assertEquals(7, broker(text).identity().brokerId());
     brokerData("data", 7, "c");
@@ -98,7 +100,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void commentAfterChrootIsStrippedButUnstrippedChrootIsKeptAsFallback() throws IOException {
+  void chrootIsParsedBothWithAndWithoutItsTrailingComment() throws IOException {
     BrokerConfig config = broker("zookeeper.connect=a:2181/kafka  # our zk\n");
 
     assertEquals("/kafka", config.zooKeeper().chroot());
@@ -109,8 +111,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void pathInZooKeeperConnectCommentIsFallbackChrootOnlyIfApacheKafkaCouldConnect()
-      throws IOException {
+  void pathInZooKeeperConnectCommentCanBeChrootOnlyIfApacheKafkaWouldUseIt() throws IOException {
     for (String connect :
         List.of("a:2181 # not /old", "a:2181 # was b:2181/old", "a:2181,b:2181 # not /old")) {
       assertNull(broker("zookeeper.connect=" + connect).withLiteralChroot(), connect);
@@ -159,7 +160,7 @@ class LiteralConfigParsingFallbackTest {
   }
 
   @Test
-  void dataLogDirAfterByteOrderMarkIsIgnoredIfDataDirHoldsTxnLogs() throws IOException {
+  void dataLogDirPrecededByByteOrderMarkIsIgnoredIfTxnLogsAreInDataDir() throws IOException {
     String text = "\ufeffdataLogDir=@/log\nclientPort=1\ndataDir=@/zk\n";
     Path data = Files.createDirectories(dir.resolve("zk/version-2"));
     Files.createFile(data.resolve("snapshot.0"));

@@ -92,7 +92,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void changingZooCfgPropertyChangesParsedConfigOnlyIfPropertyIsSupported() {
+  void onlySupportedZooCfgPropertiesAffectParsedConfig() {
     ZooCfg before = with(PREREQUISITES);
     List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {

@@ -105,7 +105,7 @@ class RebuildableKeyValueStoreTest {
   }
 
   @Test
-  void failedCommitLeavesNoMarkerFileBehind() {
+  void failedCommitDoesNotMarkStoreAsFullyCommitted() {
     Path file = directory.resolve("store");
     try (RebuildableKeyValueStore store = RebuildableKeyValueStoreFactory.open(file)) {
       store.map("m").put(bytes("a"), bytes("1"));

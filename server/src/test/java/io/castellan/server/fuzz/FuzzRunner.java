@@ -35,9 +35,10 @@ final class FuzzRunner implements AutoCloseable {
   private long allocatedBytes;
 
   /**
-   * Starts a run.
+   * Prepares a fuzz target for running inputs.
    *
-   * @param overheadPerByte the bytes that instrumentation may allocate per input byte
+   * @param overheadPerByte the extra bytes that the fuzzer's instrumentation may allocate per input
+   *     byte
    */
   FuzzRunner(FuzzTarget target, Path directory, long overheadPerByte) {
     this.overheadPerByte = overheadPerByte;

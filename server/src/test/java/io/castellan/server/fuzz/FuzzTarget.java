@@ -30,7 +30,7 @@ public interface FuzzTarget {
    */
   boolean fuzz(byte[] input, Path directory) throws Exception;
 
-  /** Returns the number of mutated inputs in the JUnit run. */
+  /** Returns how many mutated inputs to try when this fuzz target runs as a JUnit test. */
   int mutations();
 
   /**

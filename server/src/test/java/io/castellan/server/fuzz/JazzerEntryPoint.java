@@ -42,7 +42,7 @@ public final class JazzerEntryPoint {
     }
   }
 
-  /** Runs one input. */
+  /** Runs the fuzz target on one input from Jazzer. */
   public static void fuzzerTestOneInput(byte[] input) throws Exception {
     Objects.requireNonNull(runner).accepts(input);
   }

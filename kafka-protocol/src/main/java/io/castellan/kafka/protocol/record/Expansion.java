@@ -27,10 +27,11 @@ public final class Expansion {
 
   /**
    * Returns the maximum decompressed size, in bytes, of a record that is read to serve a request.
+   * The limit protects against decompression bombs.
    *
-   * @param storedBytes the size of the record's batch in the log. If this exceeds the default
-   *     limit, it becomes the limit, capped at {@link #MAX_BYTES}. A record that is no larger than
-   *     its stored batch cannot be a decompression bomb
+   * @param storedBytes the stored size of the record's batch. A batch that is larger than the
+   *     default limit raises the limit to the batch size, up to {@link #MAX_BYTES}, because a
+   *     record that is no larger than its stored batch cannot be a decompression bomb
    */
   public static int maxForRequest(int storedBytes) {
     return Math.max(MAX_REQUEST_BYTES, Math.min(storedBytes, MAX_BYTES));

@@ -45,7 +45,10 @@ public final class InvalidRecordException extends Exception {
     this.position = position;
   }
 
-  /** Returns whether the data is corrupt, or intact but invalid. */
+  /**
+   * Returns the kind of error, which distinguishes corrupt data from data that is intact but
+   * invalid.
+   */
   public Kind kind() {
     return kind;
   }

@@ -46,8 +46,9 @@ class CoordinatorRecordSchemaConformanceTest {
 
   static List<Message> messages() {
     return List.of(
-        // These messages include the coordinator record keys. The latest Apache Kafka release calls
-        // a key's version its record type, and numbers the versions of each key schema from 0.
+        // The list includes the keys of the coordinator records. What Kafka 3.9 calls a key's
+        // version is the record type in the latest release, where each key schema starts at version
+        // 0.
         new Message("OffsetCommitKey", OffsetCommitRecord.Key.class, 3, 3),
         new Message("OffsetCommitValue", OffsetCommitRecord.Value.class, 9, 10),
         new Message("GroupMetadataKey", GroupMetadataRecord.Key.class, 1, 1),

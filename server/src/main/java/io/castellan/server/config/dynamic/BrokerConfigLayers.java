@@ -18,7 +18,9 @@ import java.util.stream.Stream;
  * overrides) and the resulting effective values. Immutable.
  */
 public final class BrokerConfigLayers {
-  /** The entity name that stands for the cluster-wide default. */
+  /**
+   * The name of the znode under {@code /config/brokers} that holds the cluster-wide default config.
+   */
   public static final String DEFAULT_NAME = "<default>";
 
   private final Settings file;
@@ -61,14 +63,15 @@ public final class BrokerConfigLayers {
     return Settings.of(file.table(), merged);
   }
 
-  /** Returns layers with no dynamic config. */
+  /** Returns a broker config that consists only of server.properties, without dynamic overrides. */
   public static BrokerConfigLayers of(Settings file) {
     return new BrokerConfigLayers(file, Map.of(), Map.of());
   }
 
   /**
-   * Builds the layers, resolving config provider references and skipping invalid dynamic values.
-   * Such values were written directly to ZooKeeper and must not block the valid ones.
+   * Combines server.properties with the dynamic configs, resolving config provider references.
+   * Invalid dynamic values, which can only have been written directly to ZooKeeper, are skipped so
+   * that they do not block the valid ones.
    *
    * @param onProblem receives a one-line message with the key and value of each skipped entry
    */
@@ -84,9 +87,8 @@ public final class BrokerConfigLayers {
   }
 
   /**
-   * Returns a copy with the same effective config, but whose dynamic configs also include the
-   * invalid values stored in ZooKeeper. An operator has to see an invalid value in order to remove
-   * it.
+   * Returns a copy that also lists the invalid dynamic config values stored in ZooKeeper, so that
+   * an operator can see and remove them. The effective config is unchanged.
    */
   public BrokerConfigLayers withStoredValues(
       Map<String, String> storedDefault, Map<String, String> storedBroker) {
@@ -212,7 +214,7 @@ public final class BrokerConfigLayers {
     return dynamicBroker;
   }
 
-  /** Returns the merged values that are in effect. */
+  /** Returns the effective broker config: server.properties merged with the dynamic configs. */
   public Settings effective() {
     return effective;
   }

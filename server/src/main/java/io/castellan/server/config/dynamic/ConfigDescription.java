@@ -37,7 +37,7 @@ public record ConfigDescription(
     List<Synonym> synonyms,
     String documentation) {
 
-  /** A value and the source that sets it. */
+  /** A DescribeConfigs synonym: a config value and the source that sets it. */
   public record Synonym(String name, @Nullable String value, ConfigSource source) {}
 
   // Keys that configure the same thing in different units or scopes, in order of precedence.
@@ -199,10 +199,10 @@ public record ConfigDescription(
   }
 
   /**
-   * Returns the DescribeConfigs synonyms of a broker key: the values of the key and of its
-   * alternative names, from each config source. As in Apache Kafka, the list starts at the first
-   * value set under the key's own name. For example, {@code retention.ms} has no synonyms if only
-   * {@code log.retention.hours} is set.
+   * Returns the DescribeConfigs synonyms of a broker config key: the values of the key and of its
+   * alternative names, from each config source. As in Apache Kafka, values under an alternative
+   * name are left out until a value under the key's own name has been listed. For example, {@code
+   * retention.ms} has no synonyms if only {@code log.retention.hours} is set.
    */
   private static List<Synonym> synonyms(String name, BrokerConfigLayers layers) {
     List<String> group = synonymGroup(name);

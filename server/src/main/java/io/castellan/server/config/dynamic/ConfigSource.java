@@ -2,19 +2,19 @@ package io.castellan.server.config.dynamic;
 
 /** The source of a config value as reported by DescribeConfigs, in order of precedence. */
 public enum ConfigSource {
-  /** The topic's config znode. */
+  /** The value comes from the topic's config znode. */
   TOPIC(1),
   /** The config znode of a client metrics subscription (KIP-714). */
   CLIENT_METRICS(7),
-  /** The group's config znode. */
+  /** The value comes from the group's config znode. */
   GROUP(8),
   /** A logger level, which lasts until the next restart (KIP-412). */
   BROKER_LOGGER(6),
-  /** The config znode of one broker (KIP-226). */
+  /** The value comes from the config znode of one broker (KIP-226). */
   DYNAMIC_BROKER(2),
   /** The config znode with the cluster-wide broker defaults. */
   DYNAMIC_DEFAULT(3),
-  /** The server.properties file. */
+  /** The value comes from server.properties. */
   STATIC_BROKER(4),
   /** The built-in default value. */
   DEFAULT(5);

@@ -134,9 +134,9 @@ public final class DynamicListenerConfig {
   }
 
   /**
-   * Rejects an update that changes both the listener addresses and a running listener's config,
-   * other than its key stores and limits. An address change applies immediately, whereas such a
-   * config change takes effect only at the next restart.
+   * Rejects an update that changes the listener addresses together with a running listener's other
+   * config. The addresses would change immediately, but the other config only at the next restart.
+   * Key stores and limits are exempt, because they also change immediately.
    */
   private static void checkKeys(
       String listener, Map<String, String> before, Map<String, String> after) {

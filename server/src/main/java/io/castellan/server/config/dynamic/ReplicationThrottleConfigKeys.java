@@ -41,7 +41,10 @@ public final class ReplicationThrottleConfigKeys {
         "The maximum bytes per second that a broker replicates " + where + ".");
   }
 
-  /** Returns the key with this name, or null. */
+  /**
+   * Returns the definition of the replication throttle config key with this name, or null if there
+   * is none.
+   */
   static @Nullable ConfigKey find(String name) {
     return KEYS.get(name);
   }

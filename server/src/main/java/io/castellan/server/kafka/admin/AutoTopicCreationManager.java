@@ -60,7 +60,7 @@ public final class AutoTopicCreationManager {
       validated = ValidatedNewTopic.validate(topicSpec(topic), metadataCache.image(), config);
     } catch (InvalidAdminRequestException e) {
       if (e.error().code() == ErrorCode.TOPIC_ALREADY_EXISTS) {
-        // The topic was created since the caller checked.
+        // The topic was created after the caller found it missing, so make the client retry.
         return ErrorCode.LEADER_NOT_AVAILABLE;
       }
       if (loggedFailures.size() >= MAX_TOPICS) {

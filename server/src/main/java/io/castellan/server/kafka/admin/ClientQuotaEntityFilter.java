@@ -20,7 +20,7 @@ public final class ClientQuotaEntityFilter {
   private static final byte EXACT = 0;
   private static final byte DEFAULT = 1;
 
-  /** Matches any name. */
+  /** The filter value that matches every quota entity name. */
   private static final String ANY = "";
 
   private final boolean strict;

@@ -19,7 +19,10 @@ public final class CostLimitedRegex {
   private static final long MAX_PROGRAM_SIZE = 32 * 1024;
   private static final int MAX_GROUPS = 200;
 
-  /** The maximum length of a topic name, so that {@code .{0,249}} can match any topic. */
+  /**
+   * The maximum number of optional repetitions in a regex. It equals the maximum length of a topic
+   * name, so that {@code .{0,249}} is still allowed.
+   */
   private static final int MAX_OPTIONAL_REPETITIONS = 249;
 
   private final Pattern pattern;
@@ -47,7 +50,8 @@ public final class CostLimitedRegex {
       compiled.matches("a");
       return compiled.stackOverflowed ? null : compiled;
     } catch (PatternSyntaxException | StackOverflowError e) {
-      // StackOverflowError is caught in case the limits above miss a source of recursion in RE2.
+      // A StackOverflowError is possible if RE2 recurses in a way that the limits on regex size and
+      // group count do not prevent.
       return null;
     }
   }
@@ -57,7 +61,8 @@ public final class CostLimitedRegex {
     try {
       return !stackOverflowed && pattern.matches(text);
     } catch (StackOverflowError e) {
-      // The overflow is safe to catch, because the matcher's state is not reused.
+      // The StackOverflowError is safe to catch, because the regex matcher's state is not reused
+      // afterwards.
       stackOverflowed = true;
       return false;
     }

@@ -15,10 +15,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Assigns replicas to brokers. First replicas are assigned round-robin, and the other replicas
- * follow at a shift that grows with each round, so that the followers of one broker's partitions
- * spread over all other brokers. If every broker has a rack, the brokers are ordered by alternating
- * racks and a replica goes to an unused rack while there is one (KIP-36).
+ * Assigns replicas to brokers. Each partition's first replica is assigned round-robin. Its other
+ * replicas are placed further along the broker list, at a distance that grows with each pass over
+ * the list. The followers of one broker's partitions are thus spread over all other brokers.
+ *
+ * <p>If every broker has a rack, the list alternates between racks, and a partition's replicas go
+ * to different racks as long as unused racks remain (KIP-36).
  */
 public final class ReplicaPlacement {
   /**

@@ -39,7 +39,10 @@ public final class StreamsInternalTopicCreator {
     this.clock = clock;
   }
 
-  /** Starts creating the topics, except those that are in flight or failed recently. */
+  /**
+   * Starts creating the given topics. Skips any topic whose creation is already in flight or failed
+   * recently.
+   */
   public void create(Collection<ValidatedNewTopic.Spec> specs, int retryBackoffMs) {
     long nowMs = clock.monotonicMs();
     attempts.values().removeIf(attempt -> attempt.retryAtMs <= nowMs);

@@ -21,9 +21,9 @@ public final class TopicConfigValidator {
 
   /** An IncrementalAlterConfigs operation. The ordinal is the protocol code. */
   public enum AlterOp {
-    /** Sets the value. */
+    /** Sets the config key to the given value. */
     SET,
-    /** Reverts to the default. */
+    /** Removes the config override, so that the default value applies again. */
     DELETE,
     /** Appends elements to a list value. */
     APPEND,
@@ -152,7 +152,7 @@ public final class TopicConfigValidator {
     return elements;
   }
 
-  /** Returns a mutable copy sorted by key. */
+  /** Returns a mutable copy of a config, sorted by key. */
   public static Map<String, String> mutableCopy(Map<String, String> config) {
     return new TreeMap<>(config);
   }

@@ -120,8 +120,8 @@ public record ValidatedNewTopic(
           "All partitions should have the same number of replicas");
     }
     for (List<Integer> replicas : assignments.values()) {
-      // Apache Kafka accepts an empty replica list, although that partition can never have a
-      // leader.
+      // Reject an empty replica list, because that partition could never have a leader. Apache
+      // Kafka accepts it.
       if (replicas.isEmpty()) {
         throw new InvalidAdminRequestException(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,

@@ -30,8 +30,8 @@ final class BrokerListenerReconfigurer implements ListenerConfigValidator {
   private static final Logger log = LoggerFactory.getLogger(BrokerListenerReconfigurer.class);
 
   /**
-   * Delay before a removed listener's connections are closed, so that the client that requested the
-   * change over it still gets its response.
+   * The delay before a removed listener's connections are closed. The client that requested the
+   * removal may be connected to that listener, and must still get its response.
    */
   private static final int CLOSE_DELAY_MS = 1_000;
 
@@ -48,10 +48,10 @@ final class BrokerListenerReconfigurer implements ListenerConfigValidator {
   private final Lane lane;
 
   /**
-   * Creates a reconfigurer.
+   * Creates the object that applies dynamic listener config changes.
    *
-   * @param lifecycle updates the broker's registration
-   * @param advertisedChecker notified of the advertised endpoints
+   * @param lifecycle updates the broker's registration in ZooKeeper
+   * @param advertisedChecker is notified of the advertised endpoints
    */
   BrokerListenerReconfigurer(
       ListenerSecurityManager security,

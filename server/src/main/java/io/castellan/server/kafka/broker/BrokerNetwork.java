@@ -145,8 +145,8 @@ final class BrokerNetwork implements AutoCloseable {
   }
 
   /**
-   * Starts to serve clients. The advertised host names are resolved on {@code maintenanceLane}
-   * meanwhile, because DNS may be slow.
+   * Starts to serve clients. The advertised host names are resolved in the background on {@code
+   * maintenanceLane}, because DNS may be slow.
    */
   void open(Lane maintenanceLane) {
     for (BrokerEndpoint endpoint : listeners.advertised()) {

@@ -47,7 +47,10 @@ final class BrokerRuntime implements AutoCloseable {
     return resources.add(resource);
   }
 
-  /** Registers the log manager to close with the broker, once its lanes have started. */
+  /**
+   * Registers the log manager to be closed with the broker. Call this only after the log manager's
+   * lanes have started.
+   */
   void addLogManager(LogManager startedLogManager) {
     logManager = add(startedLogManager);
   }

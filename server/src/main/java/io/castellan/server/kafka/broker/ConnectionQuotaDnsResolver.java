@@ -87,7 +87,7 @@ final class ConnectionQuotaDnsResolver {
       try {
         resolved.put(host, List.of(lookup.addresses(host)));
       } catch (UnknownHostException e) {
-        // The unresolved host is logged in onResolved.
+        // Skip this host. The onResolved method logs the hosts that failed to resolve.
       }
     }
     return resolved;

@@ -105,8 +105,8 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
   }
 
   /**
-   * Aborts any checkpoint reads in progress, and has the maintenance lane close the checkpoint
-   * files as its last task.
+   * Aborts any reads of coordinator checkpoint files that are in progress. The files are then
+   * closed by the last task on the maintenance lane.
    */
   @Override
   public void close() {

@@ -303,7 +303,7 @@ final class GroupCoordinatorService {
     return counts;
   }
 
-  /** Returns the router from a group ID to its shard. */
+  /** Returns the router that finds the coordinator shard for a group ID. */
   CoordinatorRouter<GroupCoordinatorShard> shards() {
     return shards;
   }

@@ -36,7 +36,8 @@ import java.util.stream.Collectors;
  */
 final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoCloseable {
   /**
-   * Metrics scrapers time out after a few seconds, so a partial report is better than a late one.
+   * The timeout for collecting group lag. Metrics scrapers time out after a few seconds, so a
+   * partial report is better than a late one.
    */
   private static final int TIMEOUT_MS = 2_000;
 

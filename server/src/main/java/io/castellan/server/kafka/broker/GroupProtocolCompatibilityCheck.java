@@ -235,7 +235,10 @@ final class GroupProtocolCompatibilityCheck implements AutoCloseable {
     }
   }
 
-  /** Logs the brokers that block new groups, except those whose probe is still in flight. */
+  /**
+   * Logs the brokers that prevent the creation of consumer, share and streams groups because they
+   * may be too old. Brokers whose ApiVersions probe is still in flight are not logged.
+   */
   private void logBlockingBrokers(ClusterImage image) {
     Set<Integer> blockers = potentialCoordinators(image);
     blockers.removeIf(

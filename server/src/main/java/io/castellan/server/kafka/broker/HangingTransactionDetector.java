@@ -49,7 +49,7 @@ final class HangingTransactionDetector {
     this.hangingAfterMs = hangingAfterMs;
   }
 
-  /** Starts the periodic check. Callable from any thread. */
+  /** Starts the periodic check for hanging transactions. Callable from any thread. */
   void start() {
     lane.execute(() -> lane.schedule(CHECK_MS, this::check));
   }

@@ -44,7 +44,10 @@ final class InterBrokerTransport {
     return perBroker(settings, (client, loop) -> client);
   }
 
-  /** Returns a new connection, or null if the broker is unknown or lacks the listener. */
+  /**
+   * Returns a new connection to a broker, or null if the broker is unknown or does not advertise
+   * the listener to connect to.
+   */
   @Nullable InterBrokerClient connect(
       @Nullable BrokerImage broker, EventLoop loop, InterBrokerClientConfig settings) {
     BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);

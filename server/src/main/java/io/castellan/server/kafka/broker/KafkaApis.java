@@ -254,11 +254,12 @@ public final class KafkaApis {
   }
 
   /**
-   * Registers the Produce handler. If the broker advertises a version above {@link
-   * #LAST_PRODUCE_BY_NAME}, producers from Kafka 4.1 on identify topics by ID, and send the
-   * all-zero ID for a topic that has none. These versions are therefore not advertised in a cluster
-   * without topic IDs. They are also withdrawn as soon as a producer sends the all-zero ID, which
-   * happens after a broker older than 2.8 has joined.
+   * Registers the Produce handler. Produce versions above {@link #LAST_PRODUCE_BY_NAME} identify
+   * topics by ID, so they are not advertised in a cluster without topic IDs. Producers from Kafka
+   * 4.1 on would otherwise send the all-zero ID.
+   *
+   * <p>A topic can also lack an ID after a broker older than 2.8 has joined the cluster. The broker
+   * therefore stops advertising these versions as soon as a producer sends the all-zero ID.
    */
   void serveProduce(
       HostedPartitionRegistry partitions, ProduceAppender appends, BrokerTopicStats topicStats) {

@@ -53,8 +53,9 @@ public final class KafkaBroker implements AutoCloseable {
   private static final String SESSION_FILE = ".castellan_session";
 
   /**
-   * The delay between receiving the initial cluster metadata and clearing the flag that tells the
-   * controller that this broker's logs may have lost records.
+   * How long the broker waits, after receiving its initial cluster metadata, before it clears its
+   * possible-data-loss flag. That flag tells the controller that this broker's logs may have lost
+   * records.
    */
   private static final int DATA_LOSS_FLAG_DELAY_MS = 10_000;
 
@@ -62,8 +63,8 @@ public final class KafkaBroker implements AutoCloseable {
   private final BrokerRuntime runtime;
 
   /**
-   * The resources that are closed first when the broker stops. The controlled shutdown runs before
-   * the listeners are closed, because it needs them.
+   * The resources that are closed first when the broker stops. Controlled shutdown needs the
+   * listeners, so it runs before they are closed.
    */
   private final ReverseOrderResourceCloser serving = new ReverseOrderResourceCloser();
 

@@ -17,11 +17,11 @@ final class LogConfigResolver {
   private static final Logger log = LoggerFactory.getLogger(LogConfigResolver.class);
 
   /**
-   * A cached log config and the inputs that produced it.
+   * A cached topic log config and the inputs that produced it.
    *
-   * @param topic normally null, which lets all topics with the same overrides share the entry. If
-   *     an override was invalid, this is the topic for which that was logged, and the entry applies
-   *     only to that topic.
+   * @param topic null if all topics with the same overrides can share the entry. If an override is
+   *     invalid, the entry is restricted to this topic, so that the invalid value is logged for
+   *     each topic
    */
   private record CacheEntry(
       @Nullable String topic, Map<String, String> overrides, Settings broker, TopicConfig config) {
@@ -33,8 +33,8 @@ final class LogConfigResolver {
   }
 
   /**
-   * The most recently resolved config. Caching one entry is enough: a topic's partitions are
-   * resolved consecutively, and most topics have no overrides.
+   * The most recently computed topic log config. Caching one entry is enough, because a topic's
+   * partitions request their config one after another, and most topics have no overrides.
    */
   private volatile @Nullable CacheEntry last;
 

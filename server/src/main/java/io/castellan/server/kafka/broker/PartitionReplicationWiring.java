@@ -115,9 +115,10 @@ final class PartitionReplicationWiring implements AutoCloseable {
 
   /**
    * Stops the replica fetchers, then hands leadership to other brokers. If this broker kept
-   * fetching, the new leaders would ask the controller to add it back to the ISR. Such a request
-   * can be lost, for example when the controller stops, and the leader could then commit no records
-   * for {@code replica.lag.time.max.ms}.
+   * fetching, the new leaders would ask the controller to add it back to the ISR. While that
+   * request is pending, a leader waits for this broker before it commits records. If the request
+   * were lost, for example because the controller stops, commits could stall for {@code
+   * replica.lag.time.max.ms}.
    *
    * @return see {@link BrokerLifecycle#controlledShutdown}
    */

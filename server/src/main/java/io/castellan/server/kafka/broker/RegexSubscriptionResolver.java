@@ -30,9 +30,9 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
   private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * The maximum time that one slice of regex matching is charged against the total time limit. A
-   * slice that takes longer indicates a thread pause, such as for garbage collection, and the
-   * excess is not counted.
+   * The maximum time that one regex matching task counts toward the total time limit. A task that
+   * takes longer was probably paused, for example by garbage collection, so the excess is not
+   * counted.
    */
   private static final long MAX_CHARGED_SLICE_NANOS = 10 * SLICE_NANOS;
 
@@ -85,15 +85,18 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
     private final Map<String, List<String>> topics = new HashMap<>();
     private long spentNanos;
 
-    /** The current expression, or null before the first one. */
+    /**
+     * The subscription regex that is being matched against the topic names, or null if matching has
+     * not started.
+     */
     private @Nullable String regex;
 
     private @Nullable CostLimitedRegex pattern;
 
-    /** The topics that have matched the current expression so far. */
+    /** The topics that have matched the current subscription regex so far. */
     private List<String> matching = List.of();
 
-    /** The index of the next topic name to match against the current expression. */
+    /** The index of the next topic name to match against the current subscription regex. */
     private int nextTopicIndex;
 
     Search(String groupId, Collection<String> regexes, Predicate<String> isVisible) {
@@ -131,8 +134,8 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
     }
 
     /**
-     * Matches one topic name or advances to the next expression. Returns false when the search is
-     * complete.
+     * Matches one topic name against the current regex, or advances to the next regex. Returns
+     * false when all regexes have been matched against all topics.
      */
     private boolean step() {
       CostLimitedRegex currentPattern = pattern;

@@ -85,7 +85,7 @@ final class TransactionCoordinatorService {
     return cluster.get().features().levels().containsKey(ClusterFeatures.TRANSACTION_VERSION);
   }
 
-  /** Returns the router from a transactional ID to its shard. */
+  /** Returns the router that finds the coordinator shard for a transactional ID. */
   CoordinatorRouter<TransactionCoordinatorShard> shards() {
     return shards;
   }

@@ -129,8 +129,8 @@ final class BrokerAndTopicWatcher {
           topicsBeingRead.removeAll(added);
           log.info("Controller found new topics in ZooKeeper topics={}", added);
           outputHandler.accept(controller.onNewTopics(topics));
-          // Read the topic deletion requests again, because requests for these topics were ignored
-          // while the topics were being read from ZooKeeper.
+          // Read the topic deletion requests again. Any request to delete one of the new topics was
+          // ignored while that topic was still being loaded from ZooKeeper.
           refreshDeletions();
           done.run();
         });
@@ -156,7 +156,7 @@ final class BrokerAndTopicWatcher {
         });
   }
 
-  /** Removes the config of a deleted topic from the image. */
+  /** Removes the config of a deleted topic from the cluster metadata. */
   void removeTopicConfig(String topic) {
     ClusterDelta config = new ClusterDelta();
     config.putTopicConfig(topic, Map.of());

@@ -21,7 +21,9 @@ import java.util.List;
 public record BrokerMembershipConfig(BrokerConfig config, KafkaZnodeVersions format, int jmxPort) {
   private static final int MAX_RESPONSE_BYTES = 100 * 1024 * 1024;
 
-  /** Derives the membership config from the broker config. */
+  /**
+   * Extracts the settings that a broker needs for its cluster membership from the broker config.
+   */
   public static BrokerMembershipConfig of(BrokerConfig config) {
     return new BrokerMembershipConfig(
         config,

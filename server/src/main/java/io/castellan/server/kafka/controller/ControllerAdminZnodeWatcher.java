@@ -103,10 +103,10 @@ final class ControllerAdminZnodeWatcher {
 
   /**
    * Reads and watches an admin request znode. The znode exists only while a request is pending, so
-   * the watch is also set when it is absent.
+   * the watch is set even if it does not exist.
    *
-   * @param fallback the request to use if the znode cannot be parsed, so that the znode is still
-   *     deleted and does not block the next request
+   * @param fallback the request to process instead if the znode cannot be parsed. Processing it
+   *     deletes the znode, which would otherwise block the next request
    */
   private <T> void readRequestZnode(
       String path, Function<byte @Nullable [], T> parse, T fallback, Consumer<T> handler) {
@@ -129,7 +129,10 @@ final class ControllerAdminZnodeWatcher {
         });
   }
 
-  /** Reads new notifications and then deletes them, even if they cannot be parsed. */
+  /**
+   * Reads the new notification znodes under a parent znode and then deletes them, even if they
+   * cannot be parsed.
+   */
   private <T> void processNotifications(
       String parent,
       BiFunction<String, byte @Nullable [], T> parse,

@@ -84,7 +84,7 @@ public final class ControllerDriver
     private Set<String> deletions = Set.of();
   }
 
-  /** Creates the driver for one controller epoch. */
+  /** Creates the object that runs the controller state machine for one controller epoch. */
   ControllerDriver(
       ControllerStateMachine controller,
       RetryingZkClient znodes,
@@ -304,7 +304,8 @@ public final class ControllerDriver
             TOO_LARGE_RETRY_MS,
             () -> {
               if (!stopped) {
-                // Rereading the topic retries the assignment changes that are still pending.
+                // Read the topic's znode again, which makes the controller retry the assignment
+                // changes that are still pending.
                 brokerAndTopicWatcher.refreshTopic(topic);
               }
             });

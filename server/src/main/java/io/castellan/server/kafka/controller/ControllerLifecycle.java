@@ -37,9 +37,9 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   private boolean closed;
 
   /**
-   * Creates the lifecycle.
+   * Creates the object that starts and stops this broker's controller.
    *
-   * @param onFenced runs when a write shows that another controller has been elected
+   * @param onFenced runs when a ZooKeeper write shows that another controller has been elected
    */
   public ControllerLifecycle(
       BrokerMembershipConfig membershipConfig,
@@ -60,7 +60,10 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
     this.onFenced = onFenced;
   }
 
-  /** Returns the driver of the running controller, or null. */
+  /**
+   * Returns the object that runs the controller state machine, or null if this broker is not the
+   * controller.
+   */
   public @Nullable ControllerDriver driver() {
     return driver;
   }

@@ -31,7 +31,8 @@ final class ControllerZkWriter {
   private static final Logger log = LoggerFactory.getLogger(ControllerZkWriter.class);
 
   /**
-   * The number of partitions per multi, which keeps it far below ZooKeeper's request size limit.
+   * The maximum number of partitions written in one ZooKeeper multi. This keeps the multi far below
+   * ZooKeeper's request size limit.
    */
   private static final int PARTITIONS_PER_MULTI = 500;
 

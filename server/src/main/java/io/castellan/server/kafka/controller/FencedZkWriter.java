@@ -34,9 +34,9 @@ final class FencedZkWriter {
   }
 
   /**
-   * Executes the writes atomically.
+   * Executes the writes in one ZooKeeper multi that first checks the controller epoch.
    *
-   * @param done receives the results of the writes, without that of the epoch check
+   * @param done receives the results of the writes, excluding the result of the epoch check
    */
   void write(List<ZkMultiOperation> writes, Consumer<ZkResult<List<MultiResult>>> done) {
     List<ZkMultiOperation> fenced = new ArrayList<>(writes.size() + 1);

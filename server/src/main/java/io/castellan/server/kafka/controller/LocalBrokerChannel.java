@@ -37,8 +37,8 @@ public final class LocalBrokerChannel {
   private final ArrayDeque<PendingUpdate> pendingUpdates = new ArrayDeque<>();
 
   /**
-   * The results that the local replicas report from their own lanes. The controller lane is woken
-   * once per batch.
+   * The results of LeaderAndIsr updates, which this broker's replicas add from their own lanes. The
+   * controller lane is woken once for all queued results instead of once for each.
    */
   private final Queue<ReplicaResult> results = new ConcurrentLinkedQueue<>();
 
@@ -89,8 +89,8 @@ public final class LocalBrokerChannel {
   }
 
   /**
-   * Publishes a metadata change immediately, ahead of queued changes that the local replicas must
-   * apply first.
+   * Makes a metadata change visible on this broker immediately. It overtakes the queued metadata
+   * changes, which wait until the local replicas have applied their LeaderAndIsr updates.
    */
   void publishNow(ClusterDelta delta) {
     publish.accept(delta);
@@ -141,7 +141,10 @@ public final class LocalBrokerChannel {
                             brokerId, List.of(stop), Map.of(stop.topicPartition(), error))));
   }
 
-  /** Queues a replica's result. May be called from any thread. */
+  /**
+   * Queues a local replica's result of a LeaderAndIsr update for the controller lane. May be called
+   * from any thread.
+   */
   private void onApplied(ReplicaResult result) {
     results.add(result);
     if (drainScheduled.compareAndSet(false, true)) {

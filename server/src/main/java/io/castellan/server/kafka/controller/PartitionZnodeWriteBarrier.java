@@ -14,14 +14,14 @@ import java.util.Map;
 final class PartitionZnodeWriteBarrier {
   private final Map<TopicPartition, List<Runnable>> waiting = new HashMap<>();
 
-  /** Runs a callback when the partition's pending write completes. */
+  /** Runs a callback when the partition's pending ZooKeeper write completes. */
   void await(TopicPartition partition, Runnable callback) {
     waiting.computeIfAbsent(partition, p -> new ArrayList<>()).add(callback);
   }
 
   /**
-   * Runs a callback when the writes of all these partitions complete, or immediately if there are
-   * none.
+   * Runs a callback once the pending ZooKeeper writes of all given partitions have completed, or
+   * immediately if no partitions are given.
    */
   void awaitAll(Collection<TopicPartition> partitions, Runnable callback) {
     if (partitions.isEmpty()) {

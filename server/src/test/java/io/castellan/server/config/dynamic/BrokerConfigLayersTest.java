@@ -75,7 +75,7 @@ class BrokerConfigLayersTest {
    * and is not being changed.
    */
   @Test
-  void errorMessageOmitsValuesIfAnyDynamicConfigUsesConfigProvider() {
+  void errorMessageOmitsValuesIfNonPasswordConfigUsesConfigProvider() {
     ConfigException problem = new ConfigException("listeners: SECRET");
     Map<String, String> own = Map.of("listeners", "x");
     Map<String, String> withReference =

@@ -56,7 +56,7 @@ class DynamicListenerConfigTest {
   }
 
   @Test
-  void rejectsProtocolChangeOfOpenListenerAndSaslChangeCombinedWithAddressChange() {
+  void rejectsChangingListenerProtocolOrChangingSaslTogetherWithAddresses() {
     assertRejected(
         Map.of("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT"),
         "listener.security.protocol.map: PLAINTEXT:SASL_PLAINTEXT cannot be applied while the"
@@ -80,7 +80,7 @@ class DynamicListenerConfigTest {
 
   /** An invalid value that was written directly to ZooKeeper must not block the next update. */
   @Test
-  void invalidStoredValueDoesNotBlockUpdate() {
+  void invalidListenersValueInZooKeeperDoesNotBlockOtherConfigUpdates() {
     Map<String, String> invalid = Map.of("listeners", "NOWHERE");
     assertEquals(
         "[PLAINTEXT://:9092]", listenersAfterUpdate(invalid, Map.of("log.retention.ms", "5")));

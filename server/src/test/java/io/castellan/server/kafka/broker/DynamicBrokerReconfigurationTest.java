@@ -83,7 +83,10 @@ class DynamicBrokerReconfigurationTest {
     assertTooLarge();
   }
 
-  /** Other tools also write to ZooKeeper and may not validate values. */
+  /**
+   * An invalid config value can reach ZooKeeper, because other tools write there directly and may
+   * not validate it.
+   */
   @Test
   void invalidDynamicConfigValueInZooKeeperIsIgnoredWhileValidValuesApply() throws Exception {
     byte[] damaged =
@@ -118,7 +121,7 @@ class DynamicBrokerReconfigurationTest {
   void rejectsReadOnlyAndInvalidChanges() throws Exception {
     for (Map.Entry<String, String> invalid :
         Map.of(
-                "log.dirs", "/elsewhere", // This config is read-only.
+                "log.dirs", "/elsewhere", // log.dirs cannot be changed dynamically.
                 // The thread count may at most double in one change.
                 "num.io.threads", "17",
                 "max.connections", "-7",

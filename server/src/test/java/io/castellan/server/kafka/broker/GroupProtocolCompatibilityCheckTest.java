@@ -159,7 +159,7 @@ class GroupProtocolCompatibilityCheckTest {
       in.readFully(request);
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       out.writeInt(16);
-      out.write(request, 4, 4); // the correlation id
+      out.write(request, 4, 4); // Echo the request's correlation id.
       out.writeShort(0);
       out.writeInt(1);
       out.writeShort(UPDATE_METADATA);

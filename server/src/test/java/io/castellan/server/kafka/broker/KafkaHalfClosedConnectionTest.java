@@ -79,7 +79,7 @@ class KafkaHalfClosedConnectionTest {
 
   @ParameterizedTest
   @EnumSource
-  void respondsToAllCompleteFetchesWhenStreamEndsInPartialFrame(HalfClosingClient client)
+  void respondsToCompleteFetchRequestsWhenClientHalfClosesMidRequest(HalfClosingClient client)
       throws Exception {
     String topic = "fetch-" + client;
     create(topic);

@@ -215,7 +215,8 @@ class KafkaRequestLimitsTest {
   }
 
   @TestFactory
-  Stream<DynamicTest> acceptsEveryArrayUpToEntryLimitAndRejectsLarger() throws IOException {
+  Stream<DynamicTest> everyRequestArrayIsAcceptedBelowEntryLimitAndRejectedAboveIt()
+      throws IOException {
     ApiVersions.Response apiVersions =
         (ApiVersions.Response)
             Objects.requireNonNull(
@@ -330,7 +331,7 @@ class KafkaRequestLimitsTest {
   }
 
   @Test
-  void rejectsOffsetFetchWithLongGroupIdAndManyPartitions() throws Exception {
+  void rejectsOffsetFetchIfGroupIdLengthTimesPartitionCountIsTooLarge() throws Exception {
     List<OffsetFetch.Request.Topic> topics =
         List.of(new OffsetFetch.Request.Topic(TOPIC, IntStream.range(0, 1000).boxed().toList()));
     OffsetFetch.Response response =

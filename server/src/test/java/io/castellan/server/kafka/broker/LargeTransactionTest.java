@@ -110,9 +110,9 @@ class LargeTransactionTest {
   }
 
   /**
-   * Waits until every last stable offset has reached the given offset. EndTxn responds before the
-   * markers are written, and they are written again if the broker stopped before recording their
-   * completion.
+   * Waits until the last stable offset of every partition has reached the given offset. Waiting is
+   * necessary because EndTxn responds before the transaction markers are written. A marker may also
+   * be written twice, if the broker stopped before it recorded the transaction as complete.
    */
   private static void awaitLastStableOffsets(Admin admin, long end) throws Exception {
     long startNanos = System.nanoTime();

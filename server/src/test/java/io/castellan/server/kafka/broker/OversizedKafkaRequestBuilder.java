@@ -27,8 +27,8 @@ final class OversizedKafkaRequestBuilder {
    */
   record ArrayTarget(ApiKey api, int version, Record sample, List<FieldSchema> path) {
     /**
-     * Returns the sample with the array's first element repeated and all outer arrays reduced to
-     * one element.
+     * Builds an oversized request from the sample request. The target array is filled with copies
+     * of its first element, and each enclosing array keeps only one element.
      *
      * @param entries the number of entries to generate, including nested ones
      * @param distinct whether each element gets a unique name or number

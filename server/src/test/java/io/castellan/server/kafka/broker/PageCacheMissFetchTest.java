@@ -85,7 +85,7 @@ class PageCacheMissFetchTest {
   }
 
   @Test
-  void fetchMaxBytesIsSpentInPartitionOrderEvenAfterPageCacheMiss() throws Exception {
+  void firstPartitionUsesUpFetchMaxBytesEvenIfItMissesPageCache() throws Exception {
     restart();
     produce(1);
     List<Fetch.Response.PartitionData> response = sendAndReceive(fetch(1, 0, 1, 0, BATCHES));
@@ -164,13 +164,13 @@ class PageCacheMissFetchTest {
   }
 
   /**
-   * The connection first fetches at the log end, so the broker treats it as a caught-up consumer.
-   * Its later fetch of data outside the page cache therefore goes through the scheduler for disk
-   * reads.
+   * The client first fetches at the log end offset, so that the broker treats it as a caught-up
+   * consumer. When it then fetches old data that is not in the page cache, the broker has to
+   * schedule a disk read.
    */
   @Test
   @EnabledOnOs(OS.LINUX)
-  void dataReadFromDiskArrivesIntactAndBeforeNextResponse() throws Exception {
+  void pipelinedFetchResponsesStayIntactAndInOrderWhenFirstReadsFromDisk() throws Exception {
     restart();
     byte[][] stored = new byte[PARTITIONS - 1][];
     for (int i = 0; i < stored.length; i++) {

@@ -153,7 +153,7 @@ class RegexSubscriptionResolverTest {
    * checked yet.
    */
   @Test
-  void omitsRegexesFromResultIfTimeLimitExpiresBeforeTheyAreResolved() {
+  void leavesRemainingRegexesUnresolvedWhenTimeLimitExpires() {
     stepNanos = TimeUnit.MILLISECONDS.toNanos(100);
     String[] topics = IntStream.range(0, 150).mapToObj(i -> "t" + i).toArray(String[]::new);
     resolverFor(topics).resolve("g", List.of("t1", "t.*", "t2"), topic -> true);

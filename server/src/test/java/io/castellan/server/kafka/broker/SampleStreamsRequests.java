@@ -15,8 +15,8 @@ final class SampleStreamsRequests {
   private SampleStreamsRequests() {}
 
   /**
-   * Returns heartbeats of a member that joins, heartbeats, is fenced and leaves, plus a join with
-   * an invalid topology.
+   * Returns sample StreamsGroupHeartbeat requests in which a member joins, stays in the group, is
+   * fenced and leaves. One more request joins with an invalid topology.
    */
   static List<StreamsGroupHeartbeat.Request> heartbeats() {
     Subtopology counts =

@@ -18,7 +18,7 @@ final class SampleTransactionRequests {
 
   private SampleTransactionRequests() {}
 
-  /** Returns the requests to send, or an empty list for other APIs. */
+  /** Returns sample requests for a transaction API, or an empty list for any other API. */
   static List<? extends Record> of(ApiKey api) {
     return switch (api.displayName()) {
       case "AddPartitionsToTxn" ->

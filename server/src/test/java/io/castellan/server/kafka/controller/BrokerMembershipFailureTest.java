@@ -214,7 +214,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void survivesLostConnections() throws Exception {
+  void controllerKeepsCreatingTopicsAfterZooKeeperConnectionsDrop() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     for (int i = 0; i < 10; i++) {
       zookeeper.dropConnections();

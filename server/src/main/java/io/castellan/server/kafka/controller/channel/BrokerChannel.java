@@ -106,9 +106,9 @@ final class BrokerChannel {
     client = newClient;
     livenessProbe = startLivenessProbe(0);
     if (wasDown) {
-      // The new liveness probe does not know that the broker was down, so report the recovery here.
-      // The report is deferred, because the controller is still carrying out the effects of another
-      // event.
+      // The broker was down at its old endpoint. The probe for the new endpoint does not know that,
+      // so report the broker as up here. Do so in a separate task, because the controller is still
+      // processing another event.
       lane.execute(
           () -> {
             if (!closed) {
@@ -119,8 +119,8 @@ final class BrokerChannel {
   }
 
   /**
-   * Returns whether this channel serves the given queue, which is replaced when the broker
-   * restarts.
+   * Returns whether this channel sends the requests of the given queue. The controller creates a
+   * new request queue for a broker when that broker restarts.
    */
   boolean usesQueue(@Nullable ControllerToBrokerQueue other) {
     return queue == other;
@@ -316,9 +316,9 @@ final class BrokerChannel {
   }
 
   /**
-   * Returns whether the response has no top-level error. Such an error means that the broker has a
-   * new epoch or knows a newer controller, and this controller learns of either change from
-   * ZooKeeper.
+   * Returns whether the response has no top-level error. A top-level error means that the broker
+   * has a new broker epoch or knows of a newer controller. This controller learns of either change
+   * from ZooKeeper, so the error is only logged here.
    */
   private boolean checkTopLevelError(ApiKey api, ErrorCode error) {
     if (error != ErrorCode.NONE) {

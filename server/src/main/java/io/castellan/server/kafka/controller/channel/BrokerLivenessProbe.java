@@ -24,7 +24,7 @@ public final class BrokerLivenessProbe {
   private static final int RETRY_MS = 50;
   private static final int SLOW_RETRY_MS = 500;
 
-  /** Receives liveness changes on the lane. */
+  /** Is notified, on the probe's lane, when the broker goes down or recovers. */
   public interface LivenessListener {
     /** Called when the broker refuses connections. */
     void onDown();
@@ -76,7 +76,7 @@ public final class BrokerLivenessProbe {
     return refusals >= REFUSAL_THRESHOLD;
   }
 
-  /** Stops probing and reporting. */
+  /** Stops probing the broker and reporting whether it is up or down. */
   public void stop() {
     stopped = true;
   }
@@ -104,7 +104,8 @@ public final class BrokerLivenessProbe {
 
           @Override
           public void onFailure(String reason) {
-            // Only a refused connection shows that the process is down.
+            // This failure does not show that the broker is down; only a refused connection does.
+            // Probe again later.
             lane.execute(() -> scheduleProbe(SLOW_RETRY_MS));
           }
         });

@@ -32,7 +32,7 @@ record ControllerToBrokerRequestBuilder(
     ControllerRpcVersions versions,
     String interBrokerListener) {
 
-  /** The first version that groups partitions by topic. */
+  /** The first LeaderAndIsr version that groups partitions by topic. */
   private static final int GROUPED_LEADER_AND_ISR = 2;
 
   private static final int GROUPED_UPDATE_METADATA = 5;
@@ -46,7 +46,10 @@ record ControllerToBrokerRequestBuilder(
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
-  /** Returns a builder whose versions are lowered to what the broker supports. */
+  /**
+   * Returns a copy of this request builder that uses only API versions that the given broker
+   * supports.
+   */
   ControllerToBrokerRequestBuilder limitedTo(BrokerApiVersions broker) {
     return new ControllerToBrokerRequestBuilder(
         controllerId, controllerEpoch, versions.limitedTo(broker), interBrokerListener);

@@ -65,8 +65,8 @@ public final class ControllerEventEffects {
   }
 
   /**
-   * Marks a topic as changed. Its metadata is captured once the current event has been fully
-   * processed.
+   * Marks a topic as changed, so that its metadata is added to the cluster metadata update at the
+   * end of the current controller event.
    */
   void markTopicChanged(ControllerTopicState topic) {
     changedTopics.put(topic.name, topic);
@@ -111,7 +111,10 @@ public final class ControllerEventEffects {
     rejectedIsrExpansions.add(partition);
   }
 
-  /** Finishes building this event's effects by adding the changed topics to the metadata delta. */
+  /**
+   * Completes the output of this controller event by adding the changed topics to the cluster
+   * metadata update.
+   */
   ControllerEventEffects build(ControllerContext context) {
     for (ControllerTopicState topic : changedTopics.values()) {
       if (topic.hasHadLeader() && !topic.deleting) {
@@ -145,12 +148,18 @@ public final class ControllerEventEffects {
     return blockedDeletions;
   }
 
-  /** Returns the StopReplica instructions in order. */
+  /**
+   * Returns the replicas to stop because of the controller event, in the order in which they were
+   * added.
+   */
   public List<StopReplica> stopReplicas() {
     return stopReplicas;
   }
 
-  /** Returns the ZooKeeper writes in order. */
+  /**
+   * Returns the ZooKeeper writes that the controller event requires, in the order in which they
+   * were added.
+   */
   public List<ControllerZnodeWrite> writes() {
     return writes;
   }
@@ -169,8 +178,8 @@ public final class ControllerEventEffects {
   }
 
   /**
-   * Returns the partitions whose leader proposed an ISR member that has restarted since it caught
-   * up and may have lost records.
+   * Returns the partitions whose ISR expansion was rejected because a proposed replica has
+   * restarted since it caught up, and so may have lost records.
    */
   public List<TopicPartition> rejectedIsrExpansions() {
     return rejectedIsrExpansions;

@@ -18,13 +18,13 @@ final class ControllerPartitionState {
   /** The replica assignment as stored in ZooKeeper. */
   TopicZnode.Assignment assignment;
 
-  /** The state stored in ZooKeeper, or null if none has been written yet. */
+  /** The partition state stored in ZooKeeper, or null if none has been written yet. */
   @Nullable PartitionStateZnode state;
 
   /** The data version of the state znode. */
   int version;
 
-  /** The state being written, or null if no write is in flight. */
+  /** The partition state that is being written to ZooKeeper, or null if no write is in flight. */
   @Nullable PartitionStateZnode pendingState;
 
   /**
@@ -40,21 +40,24 @@ final class ControllerPartitionState {
   boolean needsEpochBump;
 
   /**
-   * Replicas added by a reassignment that was cancelled. Their logs are deleted only once a stored
-   * state excludes them from the ISR, because until then they may hold the only copy of some
-   * records.
+   * The replicas that a reassignment added before it was cancelled. They may hold the only copy of
+   * some records, so their logs are deleted only after the ISR stored in ZooKeeper no longer
+   * includes them.
    */
   List<Integer> abandonedReplicas = List.of();
 
   /** Whether the last requested reassignment did not fit in the topic's znode. */
   boolean reassignmentTooLarge;
 
-  /** Whether the last write found a state znode that could not be parsed and left it unchanged. */
+  /**
+   * Whether the last attempt to write the partition state was abandoned because the existing state
+   * znode could not be parsed.
+   */
   boolean stateUnreadable;
 
   /**
-   * Replicas whose brokers restarted and may have lost records. Evaluated when the partition is
-   * next reconciled.
+   * The replicas whose brokers restarted and may have lost records. The controller takes them into
+   * account the next time it computes the partition's leader and ISR.
    */
   Set<Integer> dataLossSuspects = Set.of();
 
@@ -117,11 +120,11 @@ final class ControllerPartitionState {
   }
 
   /**
-   * Restores the pending actions, such as an election or a leader epoch bump, that a failed write
-   * was meant to carry out, so that the write is attempted again.
+   * Handles a failed write of the partition state. The election or leader epoch bump that the write
+   * was meant to carry out becomes pending again.
    *
-   * @param retryImmediately whether the write is retried now; if not, a requested election is
-   *     dropped, because its requester will already have its response
+   * @param retryImmediately whether the write is retried now. If it is not, a requested election is
+   *     dropped, because the client that requested it will already have received its response
    */
   void onWriteFailed(boolean retryImmediately) {
     needsEpochBump |= completingReassignment || !abandonedReplicas.isEmpty();

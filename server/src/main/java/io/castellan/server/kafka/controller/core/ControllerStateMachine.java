@@ -480,7 +480,7 @@ public final class ControllerStateMachine {
         });
   }
 
-  /** Returns the replicated partitions that the broker leads. */
+  /** Returns the partitions that the broker leads and that have more than one replica. */
   public List<TopicPartition> partitionsLedBy(int broker) {
     return elections.partitionsLedBy(broker);
   }

@@ -37,10 +37,13 @@ public final class ControllerToBrokerQueue {
    */
   static final int MAX_NEW_REPLICAS_PER_REQUEST = 1000;
 
-  /** Limits the unchanged partition states that are resent in one request. */
+  /**
+   * The maximum number of partition states per LeaderAndIsr request when a new controller resends
+   * states that have not changed.
+   */
   static final int MAX_UNCHANGED_STATES_PER_REQUEST = 1000;
 
-  /** The content of one request to the broker. */
+  /** The content of one request from the controller to a broker. */
   public sealed interface QueuedRequest {}
 
   /** The partition states for one LeaderAndIsr request. */
@@ -63,7 +66,10 @@ public final class ControllerToBrokerQueue {
 
   private final ArrayDeque<Round> rounds = new ArrayDeque<>();
 
-  /** The latest image of a topic and which of its partitions need to be sent. */
+  /**
+   * A queued metadata update for one topic: the topic's latest metadata, and the partitions that
+   * still have to be sent to the broker.
+   */
   private static final class PendingTopicUpdate {
     private TopicImage topic;
     private boolean allPartitions;
@@ -91,8 +97,8 @@ public final class ControllerToBrokerQueue {
   }
 
   /**
-   * A group of updates that can safely be sent in the order LeaderAndIsr, UpdateMetadata,
-   * StopReplica.
+   * A batch of queued updates for one broker. They can safely be sent as a LeaderAndIsr, an
+   * UpdateMetadata and a StopReplica request, in that order.
    */
   private static final class Round {
     final Map<TopicPartition, LeaderAndIsrUpdate> leaderAndIsr = new LinkedHashMap<>();
@@ -112,8 +118,8 @@ public final class ControllerToBrokerQueue {
     boolean unchangedStatesDue;
 
     /**
-     * Whether the live brokers changed and must be sent before LeaderAndIsr. A follower ignores a
-     * leader that it does not know to be live.
+     * Whether the set of live brokers has changed, so that UpdateMetadata must be sent before
+     * LeaderAndIsr. A follower ignores a new leader that is not in its list of live brokers.
      */
     boolean brokersFirst;
   }
@@ -181,7 +187,7 @@ public final class ControllerToBrokerQueue {
     last.removedTopics.put(topic.name(), topic);
   }
 
-  /** Queues an UpdateMetadata request, which always carries the live brokers. */
+  /** Queues an UpdateMetadata request to notify the broker of the current set of live brokers. */
   public void addLiveBrokersUpdate() {
     lastRound().hasMetadataUpdate = true;
     lastRound().brokersFirst = true;

@@ -25,7 +25,7 @@ public final class ControllerToBrokerQueues {
   private Map<Integer, BrokerImage> liveBrokers = Map.of();
 
   /**
-   * Creates an instance without brokers.
+   * Creates the controller's set of per-broker request queues, which starts empty.
    *
    * @param localBrokerId the controller's own broker, which needs no queue
    */
@@ -33,7 +33,7 @@ public final class ControllerToBrokerQueues {
     this.localBrokerId = localBrokerId;
   }
 
-  /** Returns the queues by broker ID. */
+  /** Returns the controller's request queue for each broker, by broker ID. */
   public Map<Integer, ControllerToBrokerQueue> all() {
     return Collections.unmodifiableMap(queues);
   }
@@ -49,8 +49,8 @@ public final class ControllerToBrokerQueues {
     delta.removedTopics().forEach(topics::remove);
     delta.topics().values().forEach(this::addTopicUpdate);
     Map<Integer, BrokerImage> brokers = delta.brokers();
-    // When a controller has just been elected, the live brokers already have most partition states
-    // from the previous controller, so the states are queued as unchanged.
+    // After a controller failover, the live brokers already have most partition states from the
+    // previous controller. Queue these states as resends, so that they do not delay new updates.
     boolean controllerStarting = liveBrokers.isEmpty();
     Set<Integer> newBrokers =
         brokers != null && !brokers.equals(liveBrokers)
@@ -96,7 +96,8 @@ public final class ControllerToBrokerQueues {
   }
 
   /**
-   * Queues the new set of live brokers and the partitions whose replicas went online or offline.
+   * Queues metadata updates after the set of live brokers has changed. They carry the new set and
+   * the partitions whose replicas went online or offline.
    *
    * @return the new and restarted brokers
    */

@@ -17,7 +17,7 @@ final class ControllerTopicState {
   final String name;
   final SortedMap<Integer, ControllerPartitionState> partitions = new TreeMap<>();
 
-  /** Assignments not yet stored in ZooKeeper, by partition. */
+  /** The replica assignments that are not yet stored in ZooKeeper, by partition. */
   final SortedMap<Integer, TopicZnode.Assignment> pendingAssignments = new TreeMap<>();
 
   /**
@@ -27,15 +27,15 @@ final class ControllerTopicState {
 
   @Nullable Uuid id;
 
-  /** The topic ID being written. */
+  /** The topic ID that is being written to the topic's znode, or null if there is none. */
   @Nullable Uuid pendingId;
 
   /** The data version of the topic's znode. */
   int version;
 
   /**
-   * Whether brokers may be notified of this topic, which is the case once it has a topic ID or
-   * needs none.
+   * Whether the controller may notify brokers of this topic. It may once the topic has a topic ID,
+   * or immediately if the cluster does not use topic IDs.
    */
   boolean started;
 
@@ -87,7 +87,10 @@ final class ControllerTopicState {
     return change != null && !change.replicas().containsAll(partition.assignment.replicas());
   }
 
-  /** Returns the desired content of the topic's znode. */
+  /**
+   * Returns the content to write to the topic's znode, including any replica assignments and topic
+   * ID that are not stored yet.
+   */
   TopicZnode znode() {
     SortedMap<Integer, TopicZnode.Assignment> assigned = new TreeMap<>();
     partitions.forEach(

@@ -39,8 +39,8 @@ public sealed interface ControllerZnodeWrite {
       implements ControllerZnodeWrite {}
 
   /**
-   * Deletes a topic's assignment and states, then its config, then its deletion request. The result
-   * goes to {@link ControllerStateMachine#onTopicDeleted}.
+   * Deletes a topic's znodes: first its assignment and partition states, then its config, then its
+   * deletion request. The result goes to {@link ControllerStateMachine#onTopicDeleted}.
    *
    * @param partitions the partitions that may have znodes
    */

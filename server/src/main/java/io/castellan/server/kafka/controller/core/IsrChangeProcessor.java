@@ -10,9 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Processes ISR change requests from partition leaders. Part of the {@link ControllerStateMachine}.
  *
- * <p>A valid request is written to ZooKeeper and then processed a second time to produce the
- * response. A request succeeds if the stored partition state already matches it, regardless of who
- * wrote that state. Lost responses and lost writes therefore need no bookkeeping.
+ * <p>A request succeeds if the partition state in ZooKeeper already matches it, regardless of who
+ * wrote that state. Otherwise a valid request is written to ZooKeeper and then processed again to
+ * produce the response. The controller therefore does not have to track lost responses or lost
+ * writes.
  */
 final class IsrChangeProcessor {
   private final ControllerContext context;
@@ -33,8 +34,9 @@ final class IsrChangeProcessor {
     ControllerPartitionState partition = context.find(request.topicPartition());
     PartitionStateZnode state = partition == null ? null : partition.state;
     if (topic != null && !topic.started) {
-      // The topic is waiting for its ID. Return NOT_CONTROLLER, because an Apache Kafka leader
-      // would not retry after UNKNOWN_TOPIC_OR_PARTITION.
+      // The controller has not yet assigned the topic its topic ID. Return NOT_CONTROLLER so that
+      // the partition leader retries; an Apache Kafka leader would not retry after
+      // UNKNOWN_TOPIC_OR_PARTITION.
       return new IsrChangeResult(ErrorCode.NOT_CONTROLLER, null, -1);
     }
     if (topic == null || partition == null || state == null || !context.isActive(topic)) {
@@ -46,8 +48,9 @@ final class IsrChangeProcessor {
       return null;
     }
     if (partition.stateUnreadable) {
-      // The partition's state znode could not be parsed. Return an error and clear the flag, so
-      // that the write is attempted again when the leader resends its request.
+      // The previous write failed because the partition's state znode could not be parsed. Report
+      // that failure once, so that the write is attempted again when the leader resends its
+      // request.
       partition.stateUnreadable = false;
       return new IsrChangeResult(ErrorCode.UNKNOWN_SERVER_ERROR, null, -1);
     }
@@ -75,7 +78,10 @@ final class IsrChangeProcessor {
     return null;
   }
 
-  /** Returns the error code to respond with, or null if the proposed state should be written. */
+  /**
+   * Validates an ISR change request. Returns the error code to respond with, or null if the
+   * proposed ISR should be written to ZooKeeper.
+   */
   private @Nullable ErrorCode validate(
       IsrChangeRequest request,
       PartitionStateZnode proposed,
@@ -114,8 +120,8 @@ final class IsrChangeProcessor {
   }
 
   /**
-   * Returns whether every proposed member is an online replica with a current broker epoch. A
-   * joining member must also not be shutting down.
+   * Returns whether every replica in the proposed ISR is assigned, online and has a current broker
+   * epoch. A replica that is joining the ISR must also not be shutting down.
    */
   private boolean areEligible(
       IsrChangeRequest request, ControllerPartitionState partition, PartitionStateZnode state) {
@@ -143,8 +149,8 @@ final class IsrChangeProcessor {
   }
 
   /**
-   * Returns whether a proposed member has restarted since its last fetch, and so may have lost
-   * records (KIP-903).
+   * Returns whether a replica in the proposed ISR has restarted since its last fetch, and so may
+   * have lost records (KIP-903).
    */
   private boolean isStaleBrokerEpoch(IsrChangeRequest request, int index) {
     BrokerImage broker = context.liveBrokers.get(request.isr().get(index));

@@ -52,11 +52,11 @@ public final class PartitionElectionManager {
   }
 
   /**
-   * Returns the status of a partition's leader election as an error code. It can be called before
-   * or after the election is run.
+   * Returns the status of a requested leader election for a partition, as an error code. May be
+   * called before or after the election.
    *
-   * @return {@code ELECTION_NOT_NEEDED} if the desired replica is the leader. If it became leader
-   *     through this election, the caller sends {@code NONE} to the client instead.
+   * @return {@code ELECTION_NOT_NEEDED} if the partition already has the desired leader. After an
+   *     election this result means success, so the caller sends {@code NONE} to the client
    */
   public ErrorCode electionStatus(ElectionType type, TopicPartition topicPartition) {
     ControllerPartitionState partition = context.find(topicPartition);

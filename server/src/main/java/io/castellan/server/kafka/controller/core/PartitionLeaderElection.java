@@ -56,11 +56,14 @@ record PartitionLeaderElection(
   }
 
   /**
-   * Returns the state after brokers have joined or left. Replicas that are offline or shutting down
-   * leave the ISR unless it would become empty, because only its members have all acknowledged
-   * records. A leader outside the ISR is replaced by the first replica in it. If no ISR member is
-   * online and unclean election is allowed, the first online replica is elected, eligible leader
-   * replicas first, and starts as recovering (KIP-704).
+   * Returns the partition state after brokers have joined or left. Replicas that are offline or
+   * shutting down are removed from the ISR. The ISR is never left empty, because only ISR members
+   * are known to have every acknowledged record. If the leader was removed, the first replica that
+   * is still in the ISR becomes leader.
+   *
+   * <p>If no ISR member is online and unclean election is allowed, the first online replica is
+   * elected and marked as recovering (KIP-704). Eligible leader replicas are preferred in that
+   * election.
    *
    * @return the same instance if nothing changes
    */

@@ -29,8 +29,8 @@ final class PartitionStateMachine {
   }
 
   /**
-   * Applies the election rules to the partitions and starts a write for each state that must
-   * change.
+   * Applies the leader election rules to the partitions, and starts a ZooKeeper write for each
+   * partition whose leader or ISR must change.
    */
   void reconcile(
       ControllerTopicState topic,
@@ -135,8 +135,8 @@ final class PartitionStateMachine {
   }
 
   /**
-   * Returns whether all target replicas are online and not shutting down. The old replicas are not
-   * deleted before then.
+   * Returns whether all target replicas of a reassignment are online and not shutting down. The old
+   * replicas are deleted only once this is true.
    */
   private boolean areTargetReplicasAvailable(ControllerPartitionState partition) {
     return partition.targetReplicas().stream()
@@ -191,9 +191,9 @@ final class PartitionStateMachine {
   }
 
   /**
-   * Handles a write that found an unexpected version in ZooKeeper.
+   * Handles a partition state write that failed because the znode had an unexpected version.
    *
-   * @param found the stored state, or null if there is none
+   * @param found the partition state stored in ZooKeeper, or null if there is none
    */
   void onConflict(
       ControllerPartitionState partition,
@@ -205,8 +205,8 @@ final class PartitionStateMachine {
     }
     if (!found.state().equals(partition.pendingState)) {
       // The stored state differs from the one that this controller tried to write, so another
-      // ZooKeeper client wrote it. This rules out that the controller's own write succeeded and
-      // only its response was lost.
+      // ZooKeeper client wrote it. Had the states matched, the controller's own write could have
+      // succeeded with its response lost.
       partition.onWriteFailed(true);
       // If the leader named in ZooKeeper may have lost records, it must not start under its old
       // leader epoch. In that case, hold back LeaderAndIsr until the controller has written a new
@@ -249,7 +249,8 @@ final class PartitionStateMachine {
   }
 
   /**
-   * Abandons the pending write. The state is computed again when the partition is next reconciled.
+   * Abandons the pending ZooKeeper write of a partition's state. The controller computes the leader
+   * and ISR again the next time it checks the partition.
    */
   static void abortWrite(ControllerPartitionState partition, ControllerEventEffects output) {
     partition.onWriteFailed(false);
@@ -258,8 +259,8 @@ final class PartitionStateMachine {
   }
 
   /**
-   * Adopts a state stored in ZooKeeper, notifies the replicas and all brokers, and reconciles the
-   * partition again.
+   * Updates the controller's in-memory partition state to the one stored in ZooKeeper, and notifies
+   * the replicas and all brokers. Then checks whether the leader or ISR must change again.
    */
   private void applyStoredState(
       ControllerPartitionState partition,
@@ -340,9 +341,9 @@ final class PartitionStateMachine {
         continue;
       }
       if (partition.pendingState != null) {
-        // The controller normally sends no LeaderAndIsr for an ISR change that the leader
-        // requested. If a newly available broker hosts this partition, it needs that request, so
-        // send it once the pending state is written.
+        // A broker that has just come online needs a LeaderAndIsr request for each partition that
+        // it hosts. The controller normally sends none after an ISR change that the leader
+        // requested, so make it send one when the pending write completes.
         partition.changedByLeader &=
             partition.assignment.replicas().stream().noneMatch(brokerIds::contains);
       }

@@ -154,7 +154,10 @@ final class ReassignmentManager {
     topicWriter.write(topic, output);
   }
 
-  /** Starts the reassignments listed in the znode and removes invalid ones from it. */
+  /**
+   * Starts the reassignments listed in {@code /admin/reassign_partitions}, and removes the invalid
+   * ones from that znode.
+   */
   void onReassignmentZnode(
       Map<TopicPartition, List<Integer>> targets, ControllerEventEffects output) {
     // A reassignment znode without entries must be deleted, because tools cannot submit a
@@ -179,7 +182,10 @@ final class ReassignmentManager {
     }
   }
 
-  /** Adopts an assignment that has been written to the topic's znode. */
+  /**
+   * Updates the controller's in-memory replica assignment after that assignment has been written to
+   * the topic's znode.
+   */
   void onAssignmentWritten(
       ControllerPartitionState partition, Assignment assignment, ControllerEventEffects output) {
     if (!partition.assignment.equals(assignment)) {
@@ -220,9 +226,9 @@ final class ReassignmentManager {
   }
 
   /**
-   * Returns whether the partition depends on ISR members that are no longer in its assignment,
-   * because no assigned ISR member can lead. This happens if a replica fails while a reassignment
-   * is being cancelled, a leader writes the ISR directly, or the assignment is edited manually.
+   * Returns whether the only replicas that could lead are ISR members that are no longer in the
+   * partition's assignment. This can happen if a replica fails while a reassignment is being
+   * cancelled, if a leader writes the ISR directly, or if the assignment is edited manually.
    */
   boolean needsRemovedIsrMembers(ControllerPartitionState partition, PartitionStateZnode state) {
     List<Integer> replicas = partition.assignment.replicas();
@@ -236,8 +242,8 @@ final class ReassignmentManager {
   }
 
   /**
-   * Adds ISR members that are no longer assigned back to the assignment, in its list of removing
-   * replicas. They stay there until other replicas have caught up.
+   * If an ISR member is no longer in the replica assignment, adds it back as a removing replica. It
+   * stays in the assignment until other replicas have caught up.
    */
   void restoreIsrMembers(
       ControllerTopicState topic,

@@ -72,7 +72,7 @@ final class TopicDeletionManager {
   /**
    * Stops a topic's replicas and optionally deletes their logs.
    *
-   * @return the instructions for all replicas, including offline ones
+   * @return one StopReplica entry for each replica, including offline replicas
    */
   Set<StopReplica> stopReplicas(
       ControllerTopicState topic, boolean delete, ControllerEventEffects output) {
