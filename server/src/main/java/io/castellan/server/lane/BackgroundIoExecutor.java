@@ -6,14 +6,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs low-priority, disk-heavy tasks one at a time. It starts after a quiet period without
- * submissions, and pauses between time slices to leave the disk to other work. Thread-safe.
+ * Runs low-priority, disk-heavy tasks one at a time. It starts only after no task has been
+ * submitted for a while, and it pauses regularly to leave the disk to other work. Thread-safe.
  */
 public final class BackgroundIoExecutor implements Executor {
   /** How long the executor runs tasks before it pauses to leave the disk to other work. */
   private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** After running tasks for some time, the executor pauses for this many times as long. */
+  /**
+   * The ratio of pause time to work time: after running tasks, the executor pauses for the time
+   * that they took multiplied by this factor.
+   */
   private static final int PAUSE_FACTOR = 4;
 
   private final Lane lane;

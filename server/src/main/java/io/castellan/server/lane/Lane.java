@@ -224,8 +224,9 @@ public final class Lane implements Executor, AutoCloseable {
     // If another thread is running the lane, the task is not lost: that thread checks the queue
     // again after it releases the lane.
     if (thread == null || threadWaitsForHold || !holder.compareAndSet(null, caller)) {
-      // Leave the tasks to another thread. This includes the case where the lane's own thread is
-      // waiting to acquire the lane: it takes priority because it may have timers to run.
+      // Do not run the tasks inline: the lane is not started, another thread is running it, or its
+      // own thread is waiting to run it. The lane's own thread takes priority because it may have
+      // timers to run.
       return;
     }
     try {
@@ -234,7 +235,8 @@ public final class Lane implements Executor, AutoCloseable {
       inlineCallerExecutor = null;
     } catch (Throwable cause) {
       fail(cause);
-      return; // A failed lane is never released, so no further task runs on it.
+      // Keep holding the lock of the failed lane, so that no further task can run on it.
+      return;
     }
     boolean wakeUpChanged = !Objects.equals(timers.peek(), wakeUpTimer);
     holder.set(null);
@@ -424,8 +426,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs the main loop of the lane's thread. The thread keeps ownership of the lane when it exits,
-   * so no task can run afterwards.
+   * Runs the main loop of the lane's thread. The thread does not release the lane's lock when it
+   * exits, so no other thread can run a task afterwards.
    */
   private void run() {
     try {

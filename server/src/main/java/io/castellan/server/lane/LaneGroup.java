@@ -25,7 +25,7 @@ public final class LaneGroup implements AutoCloseable {
     lanes.forEach(Lane::start);
   }
 
-  /** Returns the lane for a hash. */
+  /** Returns the lane to which the given hash code maps. */
   public Lane forHash(int hash) {
     return lanes.get(Math.floorMod(hash, lanes.size()));
   }

@@ -13,7 +13,10 @@ public final class SharedQueueExecutor implements Executor {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Lane> idle;
 
-  /** Creates the executor over started lanes that have no other work. */
+  /**
+   * Creates an executor that runs its tasks on the given lanes. The lanes must be started and must
+   * not be used for other work.
+   */
   public SharedQueueExecutor(LaneGroup lanes) {
     idle = new ConcurrentLinkedQueue<>(lanes.all());
   }

@@ -81,6 +81,6 @@ public final class LogMessageEscaper {
         || c == 0x200f // Unicode right-to-left mark
         // Unicode line and paragraph separators and text direction overrides
         || (c >= 0x2028 && c <= 0x202e)
-        || (c >= 0x2066 && c <= 0x2069); // Unicode bidirectional text isolates
+        || (c >= 0x2066 && c <= 0x2069); // Unicode bidirectional isolate control characters
   }
 }

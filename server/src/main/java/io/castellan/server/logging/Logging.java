@@ -34,7 +34,9 @@ public final class Logging extends ContextAwareBase implements Configurator {
   private static final int DEFAULT_BURST = 100;
   private static final int SUPPRESSED_REPORT_SECONDS = 5;
 
-  /** Called by the service loader. */
+  /**
+   * Creates the logging configurator. Logback calls this constructor through {@code ServiceLoader}.
+   */
   public Logging() {}
 
   @Override

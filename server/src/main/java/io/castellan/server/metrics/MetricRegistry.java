@@ -64,12 +64,15 @@ public final class MetricRegistry {
     return counter;
   }
 
-  /** Registers a count that is maintained elsewhere and sampled by {@link #read}. */
+  /**
+   * Registers a counter whose value the caller maintains. {@link #read} gets the value from the
+   * given supplier.
+   */
   public void counter(String name, LongSupplier count) {
     add(new CounterMetric(requireUnique(name), count));
   }
 
-  /** Registers a counter per key, which one thread owns. */
+  /** Registers a metric that has one counter per key. Only one thread may update the counters. */
   public KeyedCounters counterSet(String name, int maxKeys) {
     return register(new KeyedCounters(requireUnique(name), maxKeys));
   }

@@ -19,7 +19,7 @@ public final class PrometheusTextWriter {
 
   private final StringBuilder text = new StringBuilder(16 * 1024);
 
-  /** Adds a registry's metrics. */
+  /** Writes all metrics of a snapshot in the Prometheus text format. */
   public PrometheusTextWriter add(MetricsSnapshot snapshot) {
     for (MetricsSnapshot.Value value : snapshot.values()) {
       if (value instanceof MetricsSnapshot.GaugeValue gauge) {

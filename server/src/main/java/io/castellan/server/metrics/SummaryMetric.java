@@ -10,14 +10,14 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * one of them updated slightly before the others.
  */
 public final class SummaryMetric implements Metric {
-  /** Which statistics are exported. */
+  /** Selects which statistics a summary metric exports. */
   public enum Detail {
     /**
      * Exports the count, sum, mean, minimum and maximum. Output formats that support quantiles also
      * get the median.
      */
     BASIC,
-    /** The basic statistics plus percentiles. */
+    /** Exports percentiles in addition to the count, sum, mean, minimum and maximum. */
     ADVANCED
   }
 

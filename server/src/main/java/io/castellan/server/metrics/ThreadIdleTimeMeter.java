@@ -16,7 +16,7 @@ public final class ThreadIdleTimeMeter {
   private final long initialCpuNanos;
 
   /**
-   * Starts measuring.
+   * Starts measuring the idle time of some threads.
    *
    * @param threadIds the threads, which must stay alive while this object is in use
    */
@@ -25,7 +25,10 @@ public final class ThreadIdleTimeMeter {
     this.initialCpuNanos = cpuNanos();
   }
 
-  /** Returns the average idle time per thread, which grows no faster than elapsed time. */
+  /**
+   * Returns the average time that each thread has not been using the CPU since measuring started,
+   * in nanoseconds.
+   */
   public long nanos() {
     long elapsed = System.nanoTime() - startNanos;
     return Math.max(0, elapsed - (cpuNanos() - initialCpuNanos) / Math.max(1, threadIds.size()));

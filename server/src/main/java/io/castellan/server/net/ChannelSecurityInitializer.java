@@ -18,11 +18,11 @@ public interface ChannelSecurityInitializer {
         public void onConnecting(Channel channel, InetSocketAddress address) {}
       };
 
-  /** Secures an incoming connection. */
+  /** Installs the security handlers, such as TLS, on an incoming connection. */
   void onAccepted(Channel channel);
 
   /**
-   * Secures an outgoing connection.
+   * Installs the security handlers, such as TLS, on an outgoing connection.
    *
    * @param address the address as configured, whose host name the peer's identity must match
    */

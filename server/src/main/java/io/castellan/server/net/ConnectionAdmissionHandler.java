@@ -50,8 +50,9 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
               open.decrementAndGet();
               budget.release();
             });
-    // Pause accepting before calling the throttle, because another thread may resume accepting as
-    // soon as the throttle has been called. A later pause would undo that resume.
+    // Pause accepting first, and only then ask the throttle whether to stay paused. Another thread
+    // may resume accepting as soon as the throttle has been called, and pausing after that would
+    // undo the resume.
     ctx.channel().config().setAutoRead(false);
     long waitMs = throttle.onAccepted(connection);
     if (waitMs <= 0) {

@@ -40,8 +40,8 @@ final class ConnectionBufferBudget {
   private final long maxBytes;
 
   /**
-   * The accounts of the connections that have buffered data, longest-stalled first. Guarded by this
-   * budget's monitor, like {@link #totalBytes}.
+   * The memory usage of each connection that has buffered data, longest-stalled connection first.
+   * Guarded by this object's monitor, like {@link #totalBytes}.
    */
   private final Set<Account> accounts = new LinkedHashSet<>();
 
@@ -76,9 +76,9 @@ final class ConnectionBufferBudget {
   }
 
   /**
-   * If the buffer budget is exceeded, stops tracking the connection that has been stalled longest
-   * and returns its account. Returns null if only one connection is tracked, because a single
-   * response may be larger than the budget.
+   * If the buffer memory limit is exceeded, stops tracking the connection that has been stalled
+   * longest and returns it, so that it can be closed. Returns null if only one connection is
+   * tracked, because a single response may be larger than the limit.
    */
   private synchronized @Nullable Account takeOldestIfOver() {
     if (totalBytes <= maxBytes || accounts.size() < 2) {
@@ -130,9 +130,10 @@ final class ConnectionBufferBudget {
     }
 
     /**
-     * Returns whether this connection should stop reading because connections that were closed for
-     * exceeding the buffer budget have not freed their memory yet. They free it in event loop
-     * tasks, which run only after the loop has read from all ready sockets.
+     * Returns whether this connection should stop reading for now. That is the case while
+     * connections that were closed for exceeding the buffer memory limit have not yet freed their
+     * buffers. They free them in event loop tasks, which run only after the loop has read from all
+     * ready sockets.
      */
     boolean shouldYield() {
       return measuredBytes > 0 && releasing.get() > 0;
@@ -182,8 +183,8 @@ final class ConnectionBufferBudget {
           maxBytes);
       releasing.incrementAndGet();
       InboundBackpressureHandler.abort(channel);
-      // Decrement the count in a separate task, which runs after channelInactive has made the
-      // decoder release its buffers.
+      // Count this connection as releasing its memory until a later task runs. By then,
+      // channelInactive has made the decoder release its buffers.
       channel.eventLoop().execute(releasing::decrementAndGet);
     }
   }

@@ -45,8 +45,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private static final int ORDINARY_HELD_BYTES = 128 * 1024;
 
   /**
-   * After a flush of at least this many bytes, data may still be in the socket's send buffer when
-   * the connection is to be closed. The server then waits briefly for the peer to close first.
+   * The flush size from which the server waits briefly for the peer to close the connection first.
+   * After a flush this large, the socket's send buffer may still hold unsent data.
    */
   private static final int LARGE_FLUSH_BYTES = 16 * 1024;
 
@@ -191,8 +191,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Makes queued responses that are not yet in the channel's outbound buffer count against the
-   * {@link ConnectionBufferBudget} too.
+   * Counts the responses that are still queued, and not yet in the channel's outbound buffer,
+   * against the {@link ConnectionBufferBudget}.
    */
   void countQueuedResponses(LongSupplier bytes) {
     queuedResponseBytes = bytes;
@@ -250,8 +250,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
       long largeStartNanos = pacer == null ? 0 : ctx.executor().ticker().nanoTime();
       int bytes = boundaryFinder.nextChunkBytes(input);
       boolean last = bytes == input.readableBytes();
-      // Skip the timing if this is the only request to dispatch. That is the common case, and it
-      // saves reading the clock.
+      // Do not time the dispatch if the input holds only one request. That is the common case, and
+      // it saves reading the clock.
       boolean timed = turnChunks > 0 || !last;
       if (timed && !turnTimed) {
         turnTimed = true;
@@ -287,8 +287,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
    */
   private void updateReadState() {
     if (dispatching) {
-      // Do not resume reading during a dispatch: Netty's local transport would deliver new input
-      // immediately, ahead of the rest of the current buffer.
+      // Do not resume reading while input is being passed to the decoder. Netty's local transport
+      // would deliver new input immediately, ahead of the rest of the current buffer.
       return;
     }
     boolean wantsInput = (!paused && held.isEmpty()) || heldBytes < readAheadBytes;

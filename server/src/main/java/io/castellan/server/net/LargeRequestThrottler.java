@@ -19,8 +19,8 @@ final class LargeRequestThrottler {
   static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /**
-   * How long large requests are delayed after a slow one. This is enough for a new client to
-   * connect and make a few round trips.
+   * How long an event loop postpones large requests after one of them was slow to process. The
+   * pause is long enough for a new client to connect and make a few round trips.
    */
   static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

@@ -157,8 +157,9 @@ public final class ResponseQueue {
     inReadBurst = false;
     if (flushNeeded) {
       Executor loop = channel.eventLoop();
-      // Each pending event loop task queues a second task that sends its response. Passing this
-      // flush through the task queue twice makes it run after those second tasks.
+      // Queue the flush in two steps, so that other connections' responses are sent first. The
+      // tasks now pending on the event loop each queue a second task that sends a response, and the
+      // flush must run after those.
       loop.execute(() -> loop.execute(this::flush));
     }
   }
@@ -225,8 +226,8 @@ public final class ResponseQueue {
       slot.discard();
     }
     slots.clear();
-    // Because the connection is closing, this call releases the messages that are still queued for
-    // a peer that was not reading.
+    // On a closing connection, drainArrivals() releases the queued messages instead of writing
+    // them. Some may still be queued because the peer was not reading.
     drainArrivals();
   }
 
@@ -387,7 +388,8 @@ public final class ResponseQueue {
     private volatile int state;
     private @Nullable Object message;
     private boolean thenClose;
-    // Owned by the event loop.
+    // Whether the completed response has reached the event loop and may be written. Owned by the
+    // event loop.
     private boolean arrived;
 
     Slot(ResponseQueue queue, int requestBytes, int weight) {
@@ -438,8 +440,8 @@ public final class ResponseQueue {
     }
 
     /**
-     * Marks this slot's response as ready to write, unless the slot has been discarded. Called on
-     * the event loop when it receives the completed response.
+     * Marks the response as ready to write, unless it was discarded because the connection closed.
+     * Called on the event loop when the completed response reaches it.
      */
     void onArrived() {
       arrived = state == DONE;

@@ -130,7 +130,7 @@ public final class BundledNativeLibraryLoader {
     }
   }
 
-  /** One library and the outcome of the last attempt to load it. */
+  /** A bundled native library and the outcome of the last attempt to load it. */
   static final class Library {
     private final String name;
     private volatile boolean loaded;

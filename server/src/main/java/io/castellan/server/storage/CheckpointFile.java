@@ -41,7 +41,7 @@ public final class CheckpointFile {
     return path;
   }
 
-  /** Atomically and durably replaces the text. */
+  /** Atomically and durably replaces the file's contents with the given text. */
   public void write(String text) {
     write(StandardCharsets.UTF_8.encode(text));
   }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sits behind the SslHandler until the handshake completes, and logs a failure in one line. Owned
- * by the connection's event loop.
+ * Watches the TLS handshake from the pipeline position after the SslHandler, and logs a failed
+ * handshake in one line. Owned by the connection's event loop.
  */
 final class TlsHandshakeMonitor extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(TlsHandshakeMonitor.class);

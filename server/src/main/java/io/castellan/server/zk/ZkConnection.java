@@ -409,8 +409,9 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
 
   /**
    * Closes the connection after writing the responses and watch events that the ensemble lane has
-   * already queued. The close is queued behind them as its own task even when called on the event
-   * loop, because the lane may be running inline there.
+   * already queued. The close is always queued as a separate event loop task. Even a caller on the
+   * event loop may be the ensemble lane running inline, and its queued output must be written
+   * first.
    */
   @Override
   public void close() {

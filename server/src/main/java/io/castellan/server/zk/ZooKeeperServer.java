@@ -114,7 +114,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private record Storage(
       ZkDataDirectories directories, ZnodeTree tree, CommittedProposalCache committedLog) {}
 
-  /** The lanes that every server runs. */
+  /** The lanes that both a standalone server and an ensemble member run. */
   private record Lanes(Lane snapshot, Lane txnLog, Lane ensemble, Lane admin) {
     void start() {
       admin.start();

@@ -20,7 +20,7 @@ class BackgroundIoExecutorTest {
   private final List<Integer> ran = new ArrayList<>();
 
   @Test
-  void pausesAfterTasksHaveRunForOneTimeSlice() {
+  void executorPausesBetweenTasksAfterUsingUpItsTimeSlice() {
     for (int i = 0; i < 4; i++) {
       int task = i;
       executor.execute(
@@ -40,7 +40,7 @@ class BackgroundIoExecutorTest {
   }
 
   @Test
-  void waitsForQuietPeriodAfterLastSubmission() {
+  void runsTasksOnlyAfterNoNewTaskHasArrivedForOneSecond() {
     executor.execute(() -> ran.add(1));
     advanceMs(600);
     executor.execute(() -> ran.add(2));
@@ -51,7 +51,7 @@ class BackgroundIoExecutorTest {
   }
 
   @Test
-  void taskSubmittedAfterQueueDrainedWaitsForNewQuietPeriod() {
+  void taskSubmittedAfterQueueIsEmptiedIsAlsoDelayedByOneSecond() {
     executor.execute(() -> ran.add(1));
     advanceMs(1000);
     executor.execute(() -> ran.add(2));

@@ -164,7 +164,7 @@ class LaneTest {
   }
 
   @Test
-  void executeOnLaneThreadPreventsThatTaskAndLaterOnesFromRunningInline() throws Exception {
+  void inlineTaskSubmittedAfterLaneThreadOnlyTaskAlsoRunsOnLaneThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -229,7 +229,7 @@ class LaneTest {
   }
 
   @Test
-  void inlineCallerExecutorIsNullOutsideTheExecuteInlineCallThatSuppliedIt() throws Exception {
+  void taskSeesCallersExecutorOnlyWhenItWasPassedToExecuteInline() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);

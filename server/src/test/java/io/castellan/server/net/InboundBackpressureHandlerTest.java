@@ -108,7 +108,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void halfCloseIsSignaledImmediatelyButConnectionStaysOpenUntilLastResponse() {
+  void halfClosedConnectionStaysOpenUntilLastResponseIsSent() {
     TestConnection connection = new TestConnection(1);
     connection.receive(2);
     connection.endInput();
@@ -220,7 +220,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void slowToDecodeLargeRequestDelaysNextLargeRequestButNotSmallOnes() {
+  void largeRequestThatDecodesSlowlyDelaysOnlyNextLargeRequest() {
     TestConnection connection = new TestConnection(10);
     List<Integer> chunkBytes = new ArrayList<>();
     connection

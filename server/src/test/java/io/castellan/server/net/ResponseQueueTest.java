@@ -234,7 +234,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void closesAfterEarlierResponsesAreSent() {
+  void closesConnectionOnlyAfterEarlierResponsesAreSent() {
     OneShotResponseHandle first = responses.next();
     OneShotResponseHandle last = responses.next();
     responses.onReadComplete();

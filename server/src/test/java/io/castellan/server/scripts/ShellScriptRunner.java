@@ -10,8 +10,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the scripts of one {@code bin} directory, with the machine's server-related environment
- * variables removed.
+ * Runs the scripts of one {@code bin} directory without inheriting the environment variables that
+ * would configure the servers.
  *
  * @param scratch the directory for each run's output
  */

@@ -41,7 +41,10 @@ public final class SimulatedDisk<E> {
     syncedFiles.put(name, content);
   }
 
-  /** Returns the log, oldest entry first. The caller must not modify it. */
+  /**
+   * Returns the entries of the simulated disk's log, oldest first. The caller must not modify the
+   * list.
+   */
   public List<E> log() {
     return log;
   }
@@ -51,7 +54,7 @@ public final class SimulatedDisk<E> {
     log.add(entry);
   }
 
-  /** Durably truncates the log to its first entries. */
+  /** Durably truncates the log, keeping only the given number of entries. */
   public void truncate(int entries) {
     log.subList(entries, log.size()).clear();
     syncedEntries = Math.min(syncedEntries, entries);

@@ -16,7 +16,7 @@ public final class SimulatedHost {
   private long skewMs;
   private boolean paused;
 
-  /** The actions that became due during a pause, in order. */
+  /** The actions that became due while this simulated host was paused, in order. */
   private final Deque<Runnable> deferredActions = new ArrayDeque<>();
 
   /** The process that a host runs. */

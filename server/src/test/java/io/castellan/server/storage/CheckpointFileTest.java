@@ -25,7 +25,7 @@ class CheckpointFileTest {
   }
 
   @Test
-  void keepsOldTextWhenWriteFails() throws Exception {
+  void failedWriteLeavesPreviousFileContentsIntact() throws Exception {
     CheckpointFile checkpoint = new CheckpointFile(directory.resolve("epoch"));
     checkpoint.write("1");
     Files.createDirectory(directory.resolve("epoch.tmp"));

@@ -97,8 +97,8 @@ class MisbehavingQuorumPeerTest {
   }
 
   /**
-   * Even an unauthorized client reaches the weight validation, because the leader computes the
-   * requested configuration before it checks permissions.
+   * The leader computes the requested configuration before it checks permissions, so even an
+   * unauthorized client can make it process invalid server weights.
    */
   @Test
   void rejectsReconfigWithInvalidWeights() throws Exception {

@@ -86,7 +86,7 @@ class MntrMetricsCoverageTest {
   }
 
   @Test
-  void everyMetricIncreasesUnderMatchingWorkload() throws Exception {
+  void eachMntrMetricIncreasesWhenTheActivityItMeasuresOccurs() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory)) {
       ZooKeeper client = server.client();
       create(client, "/before", CreateMode.PERSISTENT);
@@ -261,8 +261,8 @@ class MntrMetricsCoverageTest {
             }
           },
           "unsuccessful_handshake",
-          // This counter needs no workload, because the plaintext connection that runs mntr
-          // increases it.
+          // The test need not do anything to increase this counter, because the plaintext
+          // connection that sends mntr is itself counted.
           "non_mtls_local_conn_count");
       assertIncreases(
           server,

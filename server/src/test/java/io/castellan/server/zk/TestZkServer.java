@@ -46,7 +46,8 @@ final class TestZkServer implements AutoCloseable {
                 "*"));
     Map<String, String> properties = new HashMap<>();
     settings.forEach(
-        // Apache ZooKeeper reads these keys only from system properties.
+        // Pass the znode.*, java.* and jute.* keys as system properties, because Apache ZooKeeper
+        // does not read them from zoo.cfg.
         (key, value) ->
             (key.startsWith("znode.") || key.startsWith("java.") || key.startsWith("jute.")
                     ? properties

@@ -92,8 +92,8 @@ class WatchFanOutTest {
   }
 
   /**
-   * Returns the most CPU time that any server thread used during a single read. CPU time is used
-   * because wall-clock time depends on the machine's other load.
+   * Returns the most CPU time that any server thread used while one getData call was in progress.
+   * CPU time is used because wall-clock time depends on the machine's other load.
    */
   private static long longestReadDuring(
       List<RawZkClient> watchers, ZooKeeper writer, ZooKeeper reader) throws Exception {

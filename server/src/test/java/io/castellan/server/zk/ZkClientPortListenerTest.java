@@ -35,7 +35,8 @@ class ZkClientPortListenerTest {
    * in this data directory.
    */
   @Test
-  void doesNotTouchTxnLogWhenPortIsInUse(@TempDir Path directory) throws Exception {
+  void startupThatFailsToBindClientPortLeavesTxnLogUnchanged(@TempDir Path directory)
+      throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       client.create("/a", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -63,7 +64,7 @@ class ZkClientPortListenerTest {
    * replay a large transaction log.
    */
   @Test
-  void closesConnectionsBeforeServingStarts() throws Exception {
+  void closesClientConnectionsThatArriveBeforeServerIsReady() throws Exception {
     ZkClientPortConfig ports =
         new ZkClientPortConfig(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, null, null);

@@ -220,7 +220,7 @@ class ZkEnsembleIntegrationTest {
    * few leader changes, the server would reach its limit and stop reading from clients.
    */
   @Test
-  void leaderLossReleasesOutstandingRequests() throws Exception {
+  void followersOutstandingRequestCountReturnsToZeroAfterLeaderFails() throws Exception {
     createEnsemble(3, 0).startAll();
     long oldLeader = ensemble.awaitLeader();
     long follower = oldLeader == 1 ? 2 : 1;

@@ -45,7 +45,7 @@ class ZkMonitoringOutputTest {
   }
 
   @Test
-  void watchPathCannotInjectLinesIntoWchcOrWchp() throws Exception {
+  void newlineInWatchedPathDoesNotAddLinesToWchcOrWchpOutput() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         RawZkClient client = server.rawClient()) {
       client.connect(0, new byte[16], 4_000);

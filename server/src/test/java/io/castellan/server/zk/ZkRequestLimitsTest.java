@@ -53,7 +53,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void rejectsMultiReadThatFetchesLargeZnodeTooManyTimes() throws Exception {
+  void rejectsMultiThatReadsLargeZnodeTooManyTimes() throws Exception {
     client.create("/big", new byte[500_000], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     assertThrows(
         KeeperException.BadArgumentsException.class,
@@ -63,7 +63,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void rejectsMultiReadThatFetchesLongChildListTooManyTimes() throws Exception {
+  void rejectsMultiThatRepeatsLargeGetChildrenTooManyTimes() throws Exception {
     client.multi(
         IntStream.range(0, 1_000).mapToObj(i -> create("/" + "n".repeat(100) + i)).toList());
     assertThrows(
@@ -100,7 +100,8 @@ class ZkRequestLimitsTest {
     try (RawZkClient raw = server.rawClient()) {
       raw.connect(0, new byte[16], 4_000);
       for (int i = 1; i < ZkRequestLimits.DEFAULT.maxIdentities(); i++) {
-        // The loop starts at 1 because the connection's ip id also counts toward the limit.
+        // The loop starts at 1 because every connection already has one auth id, for its IP
+        // address, which counts toward the limit.
         assertEquals(KeeperError.OK.code(), addAuth(raw, "user" + i));
       }
       assertEquals(KeeperError.OK.code(), addAuth(raw, "user1"));
@@ -113,7 +114,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void rejectsMultiThatTriggersTooManyQuotaUsageRecounts() throws Exception {
+  void rejectsMultiThatRecreatesQuotaStatsZnodeTooManyTimes() throws Exception {
     client.multi(List.of(create("/t"), create("/zookeeper/quota/t")));
     client.multi(IntStream.range(0, 2_000).mapToObj(i -> create("/t/" + i)).toList());
     String stats = "/zookeeper/quota/t/zookeeper_stats";
@@ -157,7 +158,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void removingRecursiveWatchKeepsWatchOnOtherPathOfSameLength() throws Exception {
+  void removingRecursiveWatchDoesNotRemoveWatchOnAnotherEquallyLongPath() throws Exception {
     TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
     client.multi(List.of(create("/a"), create("/b")));
     client.addWatch("/a", events, AddWatchMode.PERSISTENT_RECURSIVE);
@@ -168,7 +169,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void limitsComeFromSystemProperties() {
+  void requestLimitsAreConfiguredBySystemProperties() {
     assertEquals(
         7,
         ZkRequestLimits.of(1, name -> name.equals(ZkRequestLimits.IDENTITIES) ? "7" : null)

@@ -39,7 +39,10 @@ public final class ClientConnectionCounts {
     connections.computeIfPresent(key, (k, count) -> count == 1 ? null : count - 1);
   }
 
-  /** Passes each key and its connection count to the action. */
+  /**
+   * Passes each combination of listener and client software, with its connection count, to the
+   * action.
+   */
   public void forEach(BiConsumer<CountKey, Integer> action) {
     connections.forEach(action);
   }

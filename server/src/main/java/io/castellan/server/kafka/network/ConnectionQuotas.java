@@ -27,8 +27,8 @@ public final class ConnectionQuotas {
   private static final Logger log = LoggerFactory.getLogger(ConnectionQuotas.class);
 
   /**
-   * The length of the allowed connection burst, in microseconds. After an idle period, this much
-   * time's worth of {@code max.connection.creation.rate} may be accepted at once.
+   * How much unused {@code max.connection.creation.rate} allowance can accumulate, in microseconds.
+   * This limits the burst of connections that is accepted at once after an idle period.
    */
   private static final long BURST_MICROS = 1_000_000;
 
@@ -88,7 +88,7 @@ public final class ConnectionQuotas {
   }
 
   /**
-   * Creates the accept gate for a listener.
+   * Creates the throttle that decides when a listener may accept its next connection.
    *
    * @param resumeAccepting makes the listener accept again; called from any thread
    */
@@ -98,7 +98,10 @@ public final class ConnectionQuotas {
     return gate;
   }
 
-  /** Removes the gate of a listener that stopped accepting. Its open connections still count. */
+  /**
+   * Removes the accept throttle of a listener that has stopped accepting. The listener's open
+   * connections still count toward the limits.
+   */
   public void remove(ConnectionAcceptThrottle gate) {
     gates.remove(gate);
   }
@@ -137,8 +140,9 @@ public final class ConnectionQuotas {
   /**
    * Charges one new connection to a creation rate limit and returns how long the next connection
    * must wait. {@code consumedUntilMicros} is the time up to which the rate's allowance has been
-   * used, and each connection advances it by {@code 1 / rate} seconds. It is first raised to {@link
-   * #BURST_MICROS} before now, which limits the burst after an idle period.
+   * used, and each connection advances it by {@code 1 / rate} seconds. It is never allowed to lag
+   * more than {@link #BURST_MICROS} behind the current time, which limits the burst after an idle
+   * period.
    */
   private static long recordAndGetDelayMs(
       AtomicLong consumedUntilMicros, int rate, long nowMicros) {

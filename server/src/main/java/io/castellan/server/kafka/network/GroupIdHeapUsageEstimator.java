@@ -19,20 +19,23 @@ import io.castellan.kafka.protocol.message.WriteShareGroupState;
  */
 final class GroupIdHeapUsageEstimator {
   /**
-   * The number of entries, such as partitions, below which a request's copies of the group ID are
-   * ignored. They take negligible memory even for the longest group ID.
+   * The minimum number of entries, such as partitions, that a request must have before the copies
+   * of its group ID are counted. Fewer copies take negligible memory even for the longest group ID.
    */
   private static final int MIN_ENTRIES = 64;
 
   /**
-   * The longest group ID whose copies are already included in the {@link
-   * KafkaRequestResourceLimits#BYTES_PER_ENTRY} memory estimate.
+   * The group ID length that the {@link KafkaRequestResourceLimits#BYTES_PER_ENTRY} memory estimate
+   * already allows for. Only longer IDs are charged extra.
    */
   private static final int TYPICAL_ID_LENGTH = 64;
 
   private GroupIdHeapUsageEstimator() {}
 
-  /** Returns the extra bytes taken by the copies of an unusually long group ID. */
+  /**
+   * Estimates the extra heap that a request needs because an unusually long group ID is copied once
+   * for each of its partitions.
+   */
   static long extraBytes(Record request, int entries) {
     return entries < MIN_ENTRIES
         ? 0

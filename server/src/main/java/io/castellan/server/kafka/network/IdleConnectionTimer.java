@@ -25,8 +25,8 @@ final class IdleConnectionTimer extends IdleStateHandler {
   }
 
   /**
-   * Sets a flag while the end of a socket read is processed, which is when most responses are
-   * flushed. The read has already reset the idle timer, so those flushes need not reset it again.
+   * Marks the flushes that happen during {@code channelReadComplete}, which is when most responses
+   * are flushed. They need not reset the idle timer, because the socket read has just reset it.
    */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {

@@ -97,8 +97,8 @@ public final class KafkaApiHandlerRegistry {
   }
 
   /**
-   * Returns the highest advertised version, which is below the minimum version if the API is not
-   * advertised.
+   * Returns the highest version of an API that ApiVersions advertises. If the API is not advertised
+   * at all, the result is less than its minimum version.
    */
   public short maxAdvertisedVersion(ServedApi served) {
     return maxAdvertisedVersions.getOrDefault(served.api(), served.maxVersion());

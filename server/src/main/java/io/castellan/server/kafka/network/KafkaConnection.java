@@ -55,8 +55,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private static final int MAX_OUTSTANDING_PRODUCE = 256;
 
   /**
-   * How many Produce requests one request of any other API counts as, in the limit on a
-   * connection's outstanding requests.
+   * The weight of a non-Produce request in the limit on a connection's outstanding requests. A
+   * Produce request has weight 1.
    */
   private static final int NON_PRODUCE_WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
@@ -428,7 +428,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
     int tasksBefore = pendingTasks(ctx);
-    // Running the batched tasks may append records and wake delayed fetches.
+    // Run the lane tasks collected during this socket read. They may append records and wake
+    // delayed fetches, which adds tasks to this event loop.
     taskBatcher.end();
     requestTimeMeter.end();
     int tasks = pendingTasks(ctx);

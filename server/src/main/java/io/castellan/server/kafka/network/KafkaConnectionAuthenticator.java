@@ -19,13 +19,16 @@ import org.jspecify.annotations.Nullable;
  * mechanism.
  */
 public final class KafkaConnectionAuthenticator {
-  /** Determines which requests the client may send next. */
+  /**
+   * The authentication phase of a connection, which determines the requests that the client may
+   * send next.
+   */
   private enum State {
     /** Waiting for a SaslHandshake request. */
     HANDSHAKE,
     /** Waiting for tokens in SaslAuthenticate requests. */
     AUTHENTICATE,
-    /** Waiting for raw tokens without a request header, as sent by clients before 1.0. */
+    /** Waiting for SASL tokens that have no request header, as sent by clients before Kafka 1.0. */
     AUTHENTICATE_RAW,
     /** Authenticated: all requests are accepted. */
     COMPLETE,

@@ -100,9 +100,9 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaResponder
         || api == ApiKey.SHARE_FETCH
         || api == ApiKey.PRODUCE
         || KafkaRequestResourceLimits.isControlPlane(api)) {
-      // Fetch, ShareFetch, Produce and controller responses are exempt from the response size
-      // limit: they carry records or report completed work, and their size is linear in the request
-      // size.
+      // Responses to Fetch, ShareFetch, Produce and controller requests are exempt from the
+      // response size limit. They carry records or report work that is already done, and their size
+      // is linear in the request size.
       return encode(response, allocator, Integer.MAX_VALUE);
     }
     KafkaRequestResourceLimits limits = KafkaRequestResourceLimits.get();

@@ -33,16 +33,19 @@ public record KafkaRequestResourceLimits(
   static final String MAX_FIELD_BYTES_PROPERTY = "castellan.request.max.field.bytes";
   static final String MAX_RESPONSE_BYTES_PROPERTY = "castellan.response.max.bytes";
 
-  /** The system property for {@link #maxHeldBytes}. */
+  /**
+   * The system property that sets {@link #maxHeldBytes}, the memory limit shared by all large
+   * requests and responses.
+   */
   public static final String MAX_HELD_BYTES_PROPERTY = "castellan.large.messages.max.bytes";
 
   private static final String MAX_CHANGES_PROPERTY = "castellan.request.max.changes";
   private static final String MAX_NEW_PARTITIONS_PROPERTY = "castellan.request.max.new.partitions";
 
   /**
-   * The cap on the default number of entries, such as topics and partitions, that one request may
-   * contain. The default grows with the heap, but handlers run on event loops and each entry takes
-   * time to process.
+   * The upper bound on the default limit for entries, such as topics and partitions, in one
+   * request. The default limit grows with the heap, but must be capped because each entry takes
+   * time to process on an event loop.
    */
   private static final int MAX_DEFAULT_ENTRIES = 300_000;
 

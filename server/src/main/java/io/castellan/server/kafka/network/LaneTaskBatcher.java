@@ -69,8 +69,9 @@ public final class LaneTaskBatcher {
     if (++pendingTasks >= MAX_PENDING_TASKS) {
       lanes.forEach(Lane::wake);
       lanes.clear();
-      // A count of 0 would make the next task look like the first of this socket read, which may
-      // run on the event loop. Use 1, so that the remaining tasks run on the lanes' own threads.
+      // Reset the count to 1 rather than 0. A count of 0 marks the first task of a socket read,
+      // which would enable inline execution again, but the remaining tasks must run on the lanes'
+      // own threads.
       pendingTasks = 1;
       runInline = false;
     }

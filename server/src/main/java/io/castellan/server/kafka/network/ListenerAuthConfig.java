@@ -22,7 +22,7 @@ public record ListenerAuthConfig(
     @Nullable ListenerSaslConfig sasl) {
   private static final Logger log = LoggerFactory.getLogger(ListenerAuthConfig.class);
 
-  /** Plaintext without authentication. */
+  /** The config of a plaintext listener without authentication. */
   public static final ListenerAuthConfig NONE =
       new ListenerAuthConfig(null, SslPrincipalMapper.parse("DEFAULT"), null);
 

@@ -56,7 +56,10 @@ public final class QueuedProduceRequestLimiter {
     }
   }
 
-  /** Runs a task, on any thread, as soon as the queued Produce requests are below both limits. */
+  /**
+   * Runs a task, on any thread, as soon as the number and the total size of queued Produce requests
+   * are below their limits.
+   */
   void whenAvailable(Runnable task) {
     waiters.add(task);
     // Check the limits now, because the last Produce request may have been released just before

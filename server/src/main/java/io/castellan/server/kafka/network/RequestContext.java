@@ -143,8 +143,8 @@ public final class RequestContext {
   }
 
   /**
-   * Returns the maximum size of a response that repeats results for duplicate request entries, or
-   * {@code Integer.MAX_VALUE} unless {@link #onRepeatedResults} was called.
+   * Returns the size limit of the response if the request has duplicate entries, as recorded by
+   * {@link #onRepeatedResults}. Otherwise returns {@code Integer.MAX_VALUE}.
    */
   int maxBytesWithRepeats() {
     return repeatsResults
@@ -319,7 +319,8 @@ public final class RequestContext {
   }
 
   /**
-   * Returns the batcher for lane tasks of the current socket read. Use it only on the event loop.
+   * Returns the object that collects the lane tasks created during the current socket read and
+   * submits them together. Use it only on the event loop.
    */
   public LaneTaskBatcher taskBatcher() {
     return taskBatcher;

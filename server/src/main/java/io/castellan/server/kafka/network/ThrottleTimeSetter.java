@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 final class ThrottleTimeSetter {
   private static final String FIELD_NAME = "throttleTimeMs";
 
-  /** Caches a copier per response class, or null if the class has no throttle time field. */
+  /**
+   * For each response class, the helper that copies a response with a new throttle time, or null if
+   * the class has no throttle time field.
+   */
   private static final ClassValue<@Nullable Copier> COPIERS =
       new ClassValue<>() {
         @Override

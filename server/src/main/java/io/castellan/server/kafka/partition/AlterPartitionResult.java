@@ -6,7 +6,8 @@ import java.util.List;
 /** The result of a request to change the ISR. */
 public sealed interface AlterPartitionResult {
   /**
-   * The partition state after the change was committed, by this request or an earlier attempt.
+   * The ISR change was committed, by this request or an earlier attempt, and this is the resulting
+   * partition state.
    *
    * @param leader the leader's broker id
    * @param isr the broker ids of the ISR

@@ -91,7 +91,7 @@ final class DelayedDeleteRecords {
     return targetOffset < 0 ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.NONE;
   }
 
-  /** Completes the requests that the low watermark has reached. */
+  /** Completes the DeleteRecords requests whose offset the low watermark has reached. */
   void onProgress() {
     if (!pending.isEmpty()) {
       long lowWatermark = partition.lowWatermark();

@@ -21,8 +21,8 @@ public interface DelayedFetchPartitionView {
   long readableBytes();
 
   /**
-   * Returns a monotonic count of the bytes appended since the partition was opened, which followers
-   * can read at once. Thread-safe.
+   * Returns the total bytes appended since the partition was opened. Followers can read these bytes
+   * without waiting for the high watermark. Thread-safe.
    */
   long appendedBytes();
 

@@ -50,9 +50,10 @@ public final class DelayedFetchTrigger {
       if (partition.lastStableOffset() == lastStableOffset) {
         return 0;
       }
-      // The last stable offset has advanced, so a transaction has completed. The byte counter does
-      // not show records that were already below the high watermark and have only now become
-      // stable. If there were any, assume that enough bytes are readable.
+      // The last stable offset has advanced, so a transaction has completed. Records that were
+      // already below the high watermark may now be readable, but the partition's count of readable
+      // bytes does not grow for them. If there were such records, assume that the fetch has enough
+      // data.
       return hadUnstableRecords ? Integer.MAX_VALUE : grownBytes;
     }
   }

@@ -51,8 +51,8 @@ final class DeletedLogCheckpointEntryTracker {
   }
 
   /**
-   * Completes the pending deletions of a directory whose checkpoints cannot be written because the
-   * disk is full.
+   * Completes the StopReplica requests that are waiting for a directory's checkpoints to be
+   * rewritten, when the rewrite fails because the disk is full.
    */
   void onDiskFull(LogDirectory directory, StorageException cause) {
     for (PendingDeletion deleted : pending.values()) {

@@ -80,8 +80,8 @@ final class DiskSpaceMonitor {
   /**
    * Returns true if the disk is considered full, so that an append should be rejected without
    * trying it. Once a retry is due and the disk has free space, this returns false for every
-   * caller. Letting only one caller through might never lead to a write: a follower calls this both
-   * before it fetches and when records arrive, and a caught-up follower writes nothing.
+   * caller, not just the first. The first caller might not write anything: a follower also calls
+   * this before each fetch, and a caught-up follower receives no records.
    */
   boolean isFull(Clock clock) {
     if (!full.get()) {

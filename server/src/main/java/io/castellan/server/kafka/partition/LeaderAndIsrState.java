@@ -34,7 +34,7 @@ public record LeaderAndIsrState(
     List<Integer> addingReplicas,
     List<Integer> removingReplicas) {
 
-  /** Copies the collections. */
+  /** Makes immutable copies of the collection arguments. */
   public LeaderAndIsrState {
     isr = List.copyOf(isr);
     replicas = List.copyOf(replicas);
@@ -69,8 +69,8 @@ public record LeaderAndIsrState(
   }
 
   /**
-   * Returns true if the partition has no leader and another ISR member can lead once its broker
-   * returns.
+   * Returns true if the partition has no leader and its ISR contains another broker, which can
+   * become leader when it comes back online.
    */
   boolean isWaitingForOtherIsrMember(int brokerId) {
     return leader < 0 && isr.stream().anyMatch(id -> id != brokerId);

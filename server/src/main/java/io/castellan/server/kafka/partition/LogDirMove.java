@@ -24,16 +24,16 @@ public final class LogDirMove {
   private volatile @Nullable PartitionLog future;
 
   /**
-   * How many times the source log had been truncated when the future log was last checked against
-   * it for divergence.
+   * The source log's truncation count when the two logs were last compared. If the count has
+   * changed since, the future log may have diverged from the source log.
    */
   private int sourceTruncationCount;
 
   /**
-   * Creates a move.
+   * Creates the state of a move to another log directory.
    *
-   * @param existingDirectory the future log's directory from a previous process, or null to create
-   *     one
+   * @param existingDirectory the directory of a future log left from before a restart, or null to
+   *     create a new future log
    */
   public LogDirMove(
       Partition partition, LogDirectory target, @Nullable Path existingDirectory, Lane owner) {

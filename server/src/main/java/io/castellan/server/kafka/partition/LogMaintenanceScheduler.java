@@ -140,7 +140,8 @@ public final class LogMaintenanceScheduler {
 
   private void schedulePeriodic(long initialDelayMs, long periodMs, Runnable work) {
     if (periodMs == Long.MAX_VALUE) {
-      // the task is disabled, which is the default for log.flush.scheduler.interval.ms
+      // A period of Long.MAX_VALUE disables the task. That is the default of
+      // log.flush.scheduler.interval.ms.
       return;
     }
     lane.schedule(
@@ -337,8 +338,8 @@ public final class LogMaintenanceScheduler {
   }
 
   /**
-   * Saves the crash recovery position of a few logs at a time, because thousands of logs may be due
-   * after startup and appends must not wait for all of them.
+   * Saves the position from which crash recovery resumes, for only a few logs per task. After
+   * startup thousands of logs may need this, and appends must not wait for all of them.
    */
   private static void writeSomeRecoveryMarks(
       Lane lane, Iterator<StorageLane.HostedPartition> pending) {
@@ -396,7 +397,8 @@ public final class LogMaintenanceScheduler {
                         throw failure[0];
                       }
                       if (!task.isDone()) {
-                        // A segment file is missing and may have been deleted externally.
+                        // The flush did not finish because a segment file is missing. It may have
+                        // been deleted externally, so schedule a repair of the log.
                         partition.scheduleRepair();
                       }
                     }));

@@ -38,8 +38,8 @@ final class LostLogRecreationGuard {
   }
 
   /**
-   * Lists in the marker file the partitions whose logs may be lost, because the log directory is
-   * new or their partition directories are missing.
+   * Adds partitions to the marker file that lists possibly lost logs. A log may be lost if the log
+   * directory is new or the partition's directory is missing.
    */
   static void recordPossiblyLost(LogDirectory directory, Collection<TopicPartition> assigned) {
     CheckpointFile file = new CheckpointFile(directory.path().resolve(MARKER_FILE));

@@ -32,8 +32,8 @@ final class ParkedFollowers {
       if (previous.brokerId() == follower.brokerId()) {
         entries.set(i, added);
         if (!previous.equals(follower)) {
-          // The replaced entry belongs to another fetch session of the same follower. The follower
-          // may still be using that session, so wake it.
+          // The same follower already had a waiting fetch from another fetch session. Wake that
+          // fetch, because the follower may still be using that session.
           previous.wake(true);
         }
         return;

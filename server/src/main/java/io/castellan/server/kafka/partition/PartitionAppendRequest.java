@@ -35,8 +35,8 @@ public record PartitionAppendRequest(
     Consumer<LogAppendResult> onComplete) {
 
   /**
-   * Creates a request without transaction verification, for a caller that keeps the buffer until
-   * completion.
+   * Creates an append request without transaction verification. The caller must keep the records
+   * buffer alive until the append completes.
    */
   public PartitionAppendRequest(
       ByteBuf records,

@@ -126,9 +126,9 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   /**
-   * Prepares a replica that has lost records for the role in a LeaderAndIsr request. Returns false
-   * if the replica shares the ISR with others, in which case it must stay offline until it is
-   * removed from the ISR.
+   * Prepares a replica that has lost records to become leader or follower, as a LeaderAndIsr
+   * request demands. Returns false if the ISR contains this replica and at least one other. The
+   * replica must then stay offline until it is removed from the ISR.
    */
   boolean prepareForRole(LeaderAndIsrState partitionState) {
     if (!isPending()) {

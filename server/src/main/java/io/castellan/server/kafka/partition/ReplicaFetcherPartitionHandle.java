@@ -60,7 +60,7 @@ public final class ReplicaFetcherPartitionHandle {
     return replicator.leaderHighWatermark() > partition.view().logEndOffset();
   }
 
-  /** Starts following, or resumes after a backoff. */
+  /** Starts replicating the partition from its leader, or resumes after a backoff. */
   public void resume(Consumer<ReplicaFetcherAction> callback) {
     run(FollowerPartitionReplicator::nextAction, callback);
   }

@@ -385,8 +385,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
             clock.wallClockMs());
     owner.put(directory, newPartition(directory, created));
     if (hasStaleCheckpoint) {
-      // Rewrite the checkpoints, because the disk was too full at startup to remove the entries of
-      // a deleted log with this name.
+      // The checkpoint files still list a deleted log with this name, because the disk was too full
+      // at startup to remove it. Rewrite them now.
       logManager.refreshCheckpoints(directory);
     }
     return owner.get(topicPartition);

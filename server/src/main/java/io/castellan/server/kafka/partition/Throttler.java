@@ -6,8 +6,8 @@ import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the rate of background disk I/O by comparing the bytes of the current period with the time
- * that they should have taken.
+ * Limits the rate of background disk I/O. It compares the elapsed time with the time that the
+ * recently transferred bytes should have taken at the rate limit.
  *
  * <p>An instance is used in one of two ways. A thread that may sleep, such as a log cleaner thread,
  * calls {@link #maybeThrottle}. A lane that must stay responsive calls {@link #record} and

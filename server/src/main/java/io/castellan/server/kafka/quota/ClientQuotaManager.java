@@ -58,8 +58,8 @@ public final class ClientQuotaManager {
   private static final int EVICTION_THRESHOLD = 1024;
 
   /**
-   * The client ID under which all new clients share one quota sensor once the memory limit for
-   * sensors is reached.
+   * The placeholder client ID of the quota sensor that all new clients share once the memory limit
+   * for sensors is reached.
    */
   static final String OTHER_CLIENTS = "<others>";
 
@@ -92,8 +92,8 @@ public final class ClientQuotaManager {
   /**
    * Creates the manager with a memory limit.
    *
-   * @param maxBytes the heap available for sensors, which must be bounded because clients choose
-   *     their IDs
+   * @param maxBytes the heap available for quota sensors; a limit is needed because each new client
+   *     ID adds a sensor
    */
   ClientQuotaManager(
       Config config, Map<ClientQuotaType, Double> defaultQuotas, Clock clock, long maxBytes) {
@@ -110,7 +110,7 @@ public final class ClientQuotaManager {
     return new ClientQuotaManager(Config.DEFAULT, Map.of(), Clock.SYSTEM);
   }
 
-  /** Replaces the quotas from the cluster config. */
+  /** Replaces all quotas with those in the given snapshot of the cluster config. */
   public void update(ClientQuotaSnapshot clusterQuotas) {
     ClientQuotaSnapshot updated = clusterQuotas.withDefaults(defaultQuotas);
     snapshot = updated;
@@ -174,7 +174,8 @@ public final class ClientQuotaManager {
   }
 
   /**
-   * Returns the largest amount that a client can use at once; any more is certain to be throttled.
+   * Returns the most usage, such as bytes, that a client can be charged at once without necessarily
+   * exceeding its quota.
    */
   public long maxBurst(ClientQuotaType quotaType, String user, String client) {
     ClientQuotaSnapshot current = snapshot;

@@ -36,7 +36,7 @@ public enum ClientQuotaType {
     return this == CONNECTION_CREATION_RATE;
   }
 
-  /** Returns the type with this config key, or null. */
+  /** Returns the quota type that has the given config key, or null if there is none. */
   public static @Nullable ClientQuotaType fromConfigKey(String name) {
     for (ClientQuotaType candidate : values()) {
       if (candidate.key.equals(name)) {

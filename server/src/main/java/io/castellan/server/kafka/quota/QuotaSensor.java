@@ -38,7 +38,7 @@ final class QuotaSensor {
         : rate.msUntilBelow(limit, nowMs);
   }
 
-  /** Subtracts usage that was charged to the quota but did not take place. */
+  /** Refunds an amount that was charged to the quota in advance but was not used. */
   void unrecord(double amount, long nowMs) {
     rate.add(-amount, nowMs);
   }

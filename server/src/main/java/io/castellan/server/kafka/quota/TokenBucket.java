@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A token bucket for controller mutation quotas (KIP-599). All accumulated tokens may be taken at
- * once, and the last request may overdraw the bucket, which throttles all clients that share it.
- * Thread-safe; the caller supplies the time.
+ * once, and a request may take more tokens than are left. All clients that share the bucket are
+ * then throttled. Thread-safe; the caller supplies the time.
  */
 final class TokenBucket {
   /** The token count, negative if overdrawn, and the time of the last refill. */

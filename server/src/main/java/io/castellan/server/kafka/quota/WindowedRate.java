@@ -12,7 +12,10 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class WindowedRate {
 
-  /** The maximum throttle time in milliseconds, chosen so that the result always fits in a long. */
+  /**
+   * The cap on a computed throttle time in milliseconds, which keeps the value within the range of
+   * a long.
+   */
   static final double MAX_MS = 1e12;
 
   /** The usage recorded in each sample window. The last window started at {@code windowStartMs}. */
@@ -48,9 +51,9 @@ public final class WindowedRate {
   private final AtomicReference<Samples> samples;
 
   /**
-   * Creates an empty rate.
+   * Creates a rate meter with no recorded usage.
    *
-   * @param windows the number of windows
+   * @param windows the number of sample windows
    * @param windowMs the length of each window
    */
   public WindowedRate(int windows, long windowMs, long nowMs) {

@@ -7,31 +7,31 @@ import org.jspecify.annotations.Nullable;
 
 /** The operations that a Kafka ACL can allow or deny. */
 public enum KafkaAclOperation {
-  /** All operations. */
+  /** Permission for all operations. */
   ALL(2, "All"),
-  /** Consume from a topic or join a group. */
+  /** Permission to consume from a topic or join a group. */
   READ(3, "Read"),
-  /** Produce to a topic or use a transactional ID. */
+  /** Permission to produce to a topic or use a transactional ID. */
   WRITE(4, "Write"),
-  /** Create a resource. */
+  /** Permission to create a resource. */
   CREATE(5, "Create"),
-  /** Delete a resource. */
+  /** Permission to delete a resource. */
   DELETE(6, "Delete"),
-  /** Alter a resource, excluding its config. */
+  /** Permission to alter a resource, excluding its config. */
   ALTER(7, "Alter"),
-  /** Describe a resource. */
+  /** Permission to describe a resource. */
   DESCRIBE(8, "Describe"),
-  /** Send inter-broker requests. */
+  /** Permission to send inter-broker requests. */
   CLUSTER_ACTION(9, "ClusterAction"),
-  /** Describe a resource's config. */
+  /** Permission to describe a resource's config. */
   DESCRIBE_CONFIGS(10, "DescribeConfigs"),
-  /** Alter a resource's config. */
+  /** Permission to alter a resource's config. */
   ALTER_CONFIGS(11, "AlterConfigs"),
-  /** Use an idempotent producer. */
+  /** Permission to use an idempotent producer. */
   IDEMPOTENT_WRITE(12, "IdempotentWrite"),
-  /** Create delegation tokens for a user. */
+  /** Permission to create delegation tokens for a user. */
   CREATE_TOKENS(13, "CreateTokens"),
-  /** Describe a user's delegation tokens. */
+  /** Permission to describe a user's delegation tokens. */
   DESCRIBE_TOKENS(14, "DescribeTokens");
 
   private static final Set<KafkaAclOperation> IMPLIES_DESCRIBE =
@@ -47,7 +47,7 @@ public enum KafkaAclOperation {
     this.znodeName = znodeName;
   }
 
-  /** Returns the protocol code. */
+  /** Returns the code of this ACL operation in the Kafka protocol. */
   public byte code() {
     return code;
   }
@@ -68,8 +68,8 @@ public enum KafkaAclOperation {
   }
 
   /**
-   * Returns the operation with this znode name, or null. Ignores case, because older tools
-   * capitalized the names differently.
+   * Returns the ACL operation that has the given name in ACL znodes, or null. Ignores case, because
+   * older tools capitalized the names differently.
    */
   public static @Nullable KafkaAclOperation fromZnodeName(String znodeName) {
     String requested = znodeName.toLowerCase(Locale.ROOT);

@@ -54,7 +54,7 @@ public enum ResourceType {
     this.operations = bits;
   }
 
-  /** Returns the protocol code. */
+  /** Returns the code of this resource type in the Kafka protocol. */
   public byte code() {
     return code;
   }
@@ -69,7 +69,7 @@ public enum ResourceType {
     return (operations & 1 << operation.code()) != 0;
   }
 
-  /** Returns the type with this protocol code, or null. */
+  /** Returns the resource type with the given protocol code, or null if there is none. */
   public static @Nullable ResourceType fromCode(byte code) {
     for (ResourceType type : values()) {
       if (type.code == code) {
@@ -80,9 +80,9 @@ public enum ResourceType {
   }
 
   /**
-   * Returns the resource type with this znode name, or null. Ignores case and underscores, because
-   * ACL change notifications may spell a type as {@code TRANSACTIONAL_ID} or {@code
-   * TRANSACTIONALID}.
+   * Returns the resource type that has the given name in ZooKeeper, or null. Ignores case and
+   * underscores, because ACL change notifications may spell a type as {@code TRANSACTIONAL_ID} or
+   * {@code TRANSACTIONALID}.
    */
   public static @Nullable ResourceType fromZnodeName(String znodeName) {
     String normalized = znodeName.replace("_", "").toLowerCase(Locale.ROOT);

@@ -17,7 +17,7 @@ import java.util.Set;
  */
 public record ClientMetricsSubscription(
     Set<String> metrics, int intervalMs, Map<String, CostLimitedRegex> match) {
-  /** Selects all metrics. */
+  /** The special metric name prefix that subscribes to all metrics. */
   public static final String ALL = "*";
 
   /** The push interval if no subscription sets one. */
@@ -46,8 +46,8 @@ public record ClientMetricsSubscription(
     }
 
     /**
-     * Returns whether the subscription was rejected because of an invalid match pattern. That case
-     * is reported with a different error code.
+     * Returns whether the subscription was rejected because of an invalid match pattern. That
+     * failure has a different error code from other invalid subscription configs.
      */
     public boolean isInvalidPattern() {
       return invalidPattern;

@@ -38,7 +38,10 @@ public final class ClientTelemetryManager {
    */
   private static final int MAX_CLIENTS = 16_384;
 
-  /** Clients are evicted in batches, so that not every new client causes a full scan. */
+  /**
+   * The number of clients evicted at a time. Evicting in batches avoids a scan of all clients for
+   * every new client.
+   */
   private static final int EVICTION_BATCH_SIZE = MAX_CLIENTS / 16;
 
   private static final long SWEEP_INTERVAL_MS = 1000;
@@ -373,7 +376,7 @@ public final class ClientTelemetryManager {
     }
   }
 
-  /** Receives the stored samples. */
+  /** Receives the metric values that clients have pushed. */
   public interface SampleVisitor {
     /**
      * Accepts one sample.
@@ -388,7 +391,7 @@ public final class ClientTelemetryManager {
         double value);
   }
 
-  /** Passes the samples of all unexpired clients to the visitor. */
+  /** Passes the latest pushed metric values of every unexpired client to the visitor. */
   public void forEachSample(SampleVisitor visitor) {
     removeExpired(clock.monotonicMs());
     SubscriptionSet current = subscriptionSet;

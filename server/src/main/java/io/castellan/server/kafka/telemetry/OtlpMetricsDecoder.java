@@ -31,8 +31,8 @@ final class OtlpMetricsDecoder {
   }
 
   /**
-   * The maximum number of labels per data point. If a point has more, only one extra label is read,
-   * so that the sink can detect the excess and drop the point.
+   * The maximum number of labels per data point. If a point has more, the decoder reads only one
+   * extra label, so that the receiver of the point can detect the excess and drop it.
    */
   static final int MAX_LABELS = 32;
 

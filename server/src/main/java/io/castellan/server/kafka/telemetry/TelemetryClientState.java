@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One client's telemetry subscription and pushed metrics. Modified only inside its entry of {@link
- * ClientTelemetryManager}'s map, so by one thread at a time.
+ * One client's telemetry subscription and pushed metrics. It is modified only within an atomic
+ * update of its entry in {@link ClientTelemetryManager}'s map, and so by one thread at a time.
  */
 final class TelemetryClientState {
   /** Estimated heap sizes of a series and of each label, excluding their text. */
@@ -55,12 +55,15 @@ final class TelemetryClientState {
     }
   }
 
-  /** The latest value of a series. */
+  /** The latest value of one time series that a client has pushed. */
   record Sample(boolean isCounter, double value) {}
 
   final Map<Series, Sample> samples = new HashMap<>();
 
-  /** The sum of {@link Series#bytes} over the stored series. */
+  /**
+   * The estimated heap size of all time series stored for this client: the sum of their {@link
+   * Series#bytes}.
+   */
   long bytes;
 
   Set<String> metrics = Set.of();

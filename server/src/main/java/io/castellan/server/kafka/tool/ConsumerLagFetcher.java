@@ -148,7 +148,7 @@ final class ConsumerLagFetcher {
       return new LagResult(lags, errors, retriable);
     }
 
-    /** Records why some lag cannot be determined. */
+    /** Records the error that prevented part of the lag from being determined. */
     private void recordError(String subject, ErrorCode error) {
       errors.add(LogMessageEscaper.escape(subject) + ": " + error);
       retriable |= RETRIABLE_ERRORS.contains(error);

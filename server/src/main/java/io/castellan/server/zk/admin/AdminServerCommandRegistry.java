@@ -28,7 +28,7 @@ final class AdminServerCommandRegistry {
     return byName.get(name);
   }
 
-  /** Returns the primary names in alphabetical order. */
+  /** Returns the name of every command, without aliases, in alphabetical order. */
   Collection<String> primaryNames() {
     return byPrimaryName.keySet();
   }

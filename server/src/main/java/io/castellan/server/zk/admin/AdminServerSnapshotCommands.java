@@ -34,7 +34,7 @@ public final class AdminServerSnapshotCommands {
   private final IntervalRateLimiter restoreLimit;
 
   /**
-   * Creates the commands.
+   * Creates the snapshot and restore commands.
    *
    * @param zxidInSnapshots whether snapshots end with the last processed zxid ({@code
    *     zookeeper.serializeLastProcessedZxid.enabled}), which both commands require

@@ -129,7 +129,10 @@ final class FourLetterDumpFormatter {
         });
   }
 
-  /** Appends the header of an expiry bucket, converting its monotonic deadline to a date. */
+  /**
+   * Appends the heading for a group of sessions that expire at the same time. The monotonic
+   * deadline is printed as a date.
+   */
   private static void appendExpiry(StringBuilder text, int count, long deadlineMs, Clock clock) {
     long wallMs = clock.wallClockMs() + (deadlineMs - clock.monotonicMs());
     text.append(count).append(" expire at ").append(ZkDateFormat.of(wallMs)).append(":\n");

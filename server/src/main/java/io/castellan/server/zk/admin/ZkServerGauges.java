@@ -113,7 +113,7 @@ public final class ZkServerGauges {
   }
 
   /**
-   * Returns a count of the learners connected to this leader, or 0 if this server is not the
+   * Applies {@code count} to this leader's connected learners. Returns 0 if this server is not the
    * leader.
    */
   private static int learnerCount(

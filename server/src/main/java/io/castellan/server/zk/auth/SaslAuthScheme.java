@@ -43,7 +43,8 @@ public record SaslAuthScheme(String anyUser) implements ZkAuthScheme {
   }
 
   /**
-   * Returns whether the ids match. As in Apache ZooKeeper, the user {@code super} matches every id.
+   * Returns whether a client's SASL id matches the id of an ACL entry. As in Apache ZooKeeper, the
+   * user {@code super} matches every entry.
    */
   @Override
   public boolean matches(String clientId, String aclId) {

@@ -114,9 +114,9 @@ public record ZkAclChecker(boolean skipAcl, ZkAuthSchemeRegistry schemes) {
   }
 
   /**
-   * Returns whether Apache ZooKeeper would reject this ACL with a marshalling error. It removes
-   * duplicate entries before validating them, and fails if it has to compare a null scheme or id
-   * with an earlier entry.
+   * Returns whether Apache ZooKeeper would reject this ACL with a marshalling error. Apache
+   * ZooKeeper removes duplicate entries before it validates an ACL, and that step fails if it
+   * compares a null scheme or id with an earlier entry.
    */
   private static boolean hasNullInDuplicate(List<Acl> acl) {
     if (acl.size() < 2) {

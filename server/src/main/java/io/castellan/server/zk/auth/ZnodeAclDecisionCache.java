@@ -57,7 +57,7 @@ public final class ZnodeAclDecisionCache {
         key -> aclChecker.allows(acl, permission, identities));
   }
 
-  /** Removes all cached decisions. */
+  /** Clears the cached results of ACL checks. */
   public void clear() {
     if (!decisions.isEmpty()) {
       decisions = new HashMap<>();

@@ -137,8 +137,8 @@ public final class ZkRequestProcessingMetrics {
   /**
    * Records that a transaction was applied.
    *
-   * @param changes the number of outstanding changes that it removes
-   * @param sincePreparedMs the wall-clock time since it was prepared
+   * @param changes the number of prepared znode changes that are no longer outstanding as a result
+   * @param sincePreparedMs the wall-clock time since the transaction was prepared
    */
   public void onApplied(int changes, long sincePreparedMs) {
     changesApplied.add(changes);
@@ -156,8 +156,8 @@ public final class ZkRequestProcessingMetrics {
   }
 
   /**
-   * Adds a read of a znode's data, stat or children to its namespace's byte count. Child names are
-   * not counted, because there may be many.
+   * Counts the bytes of a getData, exists or getChildren response for the znode's namespace (its
+   * top-level znode). Child names are not counted, because there may be many.
    */
   public void onNodeRead(String path, int dataBytes) {
     readBytes.add(path, path.length() + dataBytes + STAT_BYTES);

@@ -32,7 +32,7 @@ final class AsyncZkTxnLogAppender {
   private final TxnLogAppender appender;
   private final LongConsumer onFsynced;
   private final Runnable onSnapshotDue;
-  // Owned by the ensemble lane.
+  // The transactions not yet passed to the txnlog lane. Owned by the ensemble lane.
   private List<LoggedTxn> queuedTxns = new ArrayList<>();
 
   /**

@@ -8,7 +8,10 @@ package io.castellan.server.zk.pipeline;
  * inline fsyncs for 1000 times its duration, which limits such stalls to 0.1% of the time.
  */
 final class FsyncLatencyTracker {
-  /** The approximate cost of two thread wake-ups and their system calls. */
+  /**
+   * The average fsync latency below which the disk counts as fast. It is roughly the cost of
+   * handing the fsync to another thread and back.
+   */
   static final long FAST_NANOS = 200_000;
 
   /** An fsync of at least this duration counts as slow. */

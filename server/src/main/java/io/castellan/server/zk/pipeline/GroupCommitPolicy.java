@@ -66,7 +66,7 @@ public final class GroupCommitPolicy {
     return count >= flushConfig.maxCount();
   }
 
-  /** Counts one appended batch. */
+  /** Counts one batch of transactions that was appended to the log since the last fsync. */
   void onAppended() {
     arrivals++;
   }

@@ -77,8 +77,8 @@ final class ZabMessageAndTxnFlusher {
   }
 
   /**
-   * Called when the proposal batching delay ends. It only clears a flag, because the lane checks
-   * after every batch of tasks, including this one, whether to send the delayed proposals.
+   * Called when the delay for batching proposals ends. It does not send them itself: after running
+   * any task, including this one, the lane checks whether the delayed proposals are due.
    */
   private void onTimer() {
     timerScheduled = false;

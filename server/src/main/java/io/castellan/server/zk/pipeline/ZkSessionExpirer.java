@@ -36,8 +36,8 @@ final class ZkSessionExpirer {
   }
 
   private void schedule(long nowMs) {
-    // Session deadlines are multiples of tickTime on the same clock, so the next check runs exactly
-    // when sessions can expire.
+    // Schedule the next check at a multiple of tickTime. Session deadlines are rounded to the same
+    // multiples, so the check runs exactly when sessions can expire.
     long tickMs = sessions.tickMs();
     long delayMs = tickMs - Math.floorMod(nowMs, tickMs);
     lane.schedule(delayMs, () -> expire(nowMs + delayMs));

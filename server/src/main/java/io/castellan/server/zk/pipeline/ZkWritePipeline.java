@@ -47,7 +47,10 @@ public final class ZkWritePipeline {
   private final ZkThrottleMetrics throttleMetrics;
   private final PendingZkWriteCallbacks pendingWrites = new PendingZkWriteCallbacks();
 
-  /** Zab actions waiting to be executed, possibly behind a disk operation. */
+  /**
+   * The actions requested by the Zab state machine that have not been executed yet, for example
+   * because an earlier one is waiting for the disk.
+   */
   private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
   private @Nullable ZkClientConnectionsView clients;
@@ -85,8 +88,8 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Sets the client connections, which are created after the pipeline. Must be called before the
-   * lane starts.
+   * Gives the write pipeline access to the client connections, which are created after it. Must be
+   * called before the lane starts.
    */
   public void setClients(ZkClientConnectionsView clients) {
     this.clients = clients;

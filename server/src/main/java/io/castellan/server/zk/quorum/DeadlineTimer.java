@@ -14,7 +14,10 @@ final class DeadlineTimer {
   private final LongSupplier deadlineMs;
   private final Runnable onDeadline;
 
-  /** The due times of scheduled tasks. A task is added only if it is due before all others. */
+  /**
+   * The times at which the scheduled timer tasks are due. A new task is scheduled only if it is due
+   * earlier than all of these.
+   */
   private final TreeSet<Long> timersMs = new TreeSet<>();
 
   /**

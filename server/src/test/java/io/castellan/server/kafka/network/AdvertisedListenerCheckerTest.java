@@ -63,7 +63,8 @@ class AdvertisedListenerCheckerTest {
     for (int i = 0; i < 5; i++) {
       sendMetadata("10.0.0.7", "10.0.0.1", 9092);
     }
-    checker.onAdvertised("PLAINTEXT", "192.0.2.1", 9092); // The broker is behind a proxy.
+    // Advertise an address that differs from the bound one, as for a broker behind a proxy.
+    checker.onAdvertised("PLAINTEXT", "192.0.2.1", 9092);
     sendMetadata("10.0.0.8", "10.0.0.1", 9092);
     checker.onOtherRequest(new InetSocketAddress(InetAddress.getByName("10.0.0.8"), 50_001));
     for (int i = 0; i < 5; i++) {

@@ -17,7 +17,7 @@ class ClientSoftwareNameAndVersionTest {
   }
 
   @Test
-  void guessesSoftwareWhenNotReported() {
+  void guessesClientLibraryFromFirstRequestWhenClientDoesNotReportIt() {
     assertEquals(
         new ClientSoftwareNameAndVersion("apache-kafka-java", "~2.0-2.3"),
         of(ApiKey.API_VERSIONS, 2, "producer-1", "", ""));
@@ -50,7 +50,7 @@ class ClientSoftwareNameAndVersionTest {
   }
 
   @Test
-  void truncatesVersionGuessedFromClientId() {
+  void limitsLengthOfSoftwareVersionParsedFromClientId() {
     RequestHeader header =
         new RequestHeader(ApiKey.METADATA, (short) 0, 1, "kafka-python-" + "1".repeat(30_000));
     assertEquals("~" + "1".repeat(32), ClientSoftwareNameAndVersion.of(header, header).version());

@@ -92,7 +92,7 @@ class ConnectionQuotasTest {
   }
 
   @Test
-  void raisingTheLimitResumesAccepting() {
+  void raisingMaxConnectionsResumesAcceptingConnections() {
     ConnectionQuotas quotas = newQuotas(1, NO_LIMIT, Map.of(), null);
     ConnectionAcceptThrottle gate = quotas.newListenerGate("A", () -> resumed.add("A"));
     accept(gate);

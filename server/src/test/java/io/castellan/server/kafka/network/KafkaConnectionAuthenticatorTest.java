@@ -23,7 +23,7 @@ class KafkaConnectionAuthenticatorTest {
 
   private final AtomicLong nowMs = new AtomicLong(50_000);
 
-  /** Accepts any token and grants a session with the given lifetime. */
+  /** A SASL mechanism that accepts any token and grants a session with the given lifetime. */
   private record AcceptAllMechanism(String name, long lifetimeMs) implements SaslServerMechanism {
     @Override
     public SaslServerExchange newExchange() {
@@ -95,7 +95,7 @@ class KafkaConnectionAuthenticatorTest {
 
   /** KAFKA-13848: a session must not outlive its token just because the client stays connected. */
   @Test
-  void sessionExpiresWithItsToken() throws Exception {
+  void saslSessionExpiresWhenItsCredentialExpires() throws Exception {
     KafkaConnectionAuthenticator authenticator = newAuthenticator(1000, Map.of());
     authenticate(authenticator);
     assertEquals(1000, authenticator.sessionLifetimeMs());

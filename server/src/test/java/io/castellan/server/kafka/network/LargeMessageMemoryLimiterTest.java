@@ -101,7 +101,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void invalidRequestResponseEncodesInEveryApiVersionWithTopLevelErrorCode() throws Exception {
+  void overLimitErrorResponseCanBeEncodedWheneverApiHasTopLevelErrorCode() throws Exception {
     int encoded = 0;
     for (ApiKey api : ApiKey.values()) {
       Class<? extends Record> type =

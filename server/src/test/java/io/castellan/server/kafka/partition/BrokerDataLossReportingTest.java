@@ -128,7 +128,10 @@ class BrokerDataLossReportingTest {
     assertPossibleDataLoss(false);
   }
 
-  /** The kernel may drop pages that it failed to write, even without a reboot. */
+  /**
+   * A disk failure must flag possible data loss even without a reboot, because the kernel may drop
+   * pages that it failed to write.
+   */
   @Test
   void diskFailureFlagsDataLoss() throws Exception {
     assertPossibleDataLoss(false);
@@ -145,11 +148,12 @@ class BrokerDataLossReportingTest {
   }
 
   /**
-   * An Apache Kafka broker that uses the log directory does not record the Linux boot id, which
-   * Castellan uses to detect a host crash.
+   * A clean shutdown must delete the file in which Castellan stores the Linux boot id. Apache Kafka
+   * does not update that file, so after Apache Kafka has used the log directory, a stale boot id
+   * would be mistaken for a host crash.
    */
   @Test
-  void crashWhileApacheKafkaUsedLogDirectoryIsNotReportedAsDataLoss() throws Exception {
+  void uncleanShutdownOfApacheKafkaOnSameLogDirDoesNotFlagDataLoss() throws Exception {
     assertPossibleDataLoss(false);
     new ReplicaManagerFixture(List.of(root), Map.of()).close();
     Files.delete(root.resolve(CLEAN_SHUTDOWN_FILE));

@@ -33,7 +33,7 @@ class DelayedFetchTriggerTest {
   }
 
   @Test
-  void detectsAppendBetweenReadAndRegistration() {
+  void wakesFetchIfRecordsWereAppendedJustBeforeItWasRegistered() {
     DelayedFetchTrigger trigger = fetch(1, -1);
     first.append(10); // The delayed fetch has not been registered with the partition yet.
     trigger.start();
@@ -71,7 +71,7 @@ class DelayedFetchTriggerTest {
   }
 
   @Test
-  void idlePartitionRemovesDelayedFetchesCompletedByOtherPartitions() {
+  void completedMultiPartitionFetchesDoNotAccumulateInIdlePartitionsQueue() {
     for (int i = 0; i < 10_000; i++) {
       start(1, -1);
       first.append(1);

@@ -210,7 +210,7 @@ class ExternallyDeletedLogFilesTest {
         "one-0/partition.metadata",
         "one-0/leader-epoch-checkpoint"
       })
-  void metadataFileOverwrittenWithZerosIsRebuiltWithOneWarning(String name) throws Exception {
+  void zeroedMetadataFileIsRebuiltAndOneWarningIsLogged(String name) throws Exception {
     fill();
     Files.write(root.resolve(name), new byte[32]);
     for (int warnings = 1; warnings >= 0; warnings--) {
@@ -241,7 +241,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void logWithDifferentTopicIdIsRenamedToStrayOnlyForNewTopic() throws Exception {
+  void topicIdMismatchRenamesLogToStrayOnlyIfLeaderAndIsrMarksPartitionNew() throws Exception {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {

@@ -57,7 +57,7 @@ class FollowerPartitionTest {
    * each of thousands of new logs would block it.
    */
   @Test
-  void followerWaitsForPartitionMetadataFileOnlyBeforeAppendingFirstRecord() throws Exception {
+  void followerDefersWritingPartitionMetadataFileUntilFirstRecordArrives() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     List<Runnable> diskTasks = Collections.synchronizedList(new ArrayList<>());
     try (ReplicaManagerFixture broker =
@@ -283,7 +283,7 @@ class FollowerPartitionTest {
     return Files.readString(root.resolve("recovery-point-offset-checkpoint"));
   }
 
-  /** Delivers records of one leader epoch, one per fetch. */
+  /** Passes records of one leader epoch to the follower, one record per Fetch response. */
   private static void replicate(
       ReplicaFetcherPartitionHandle follower, long from, long until, int epoch) {
     for (long offset = from; offset < until; offset++) {

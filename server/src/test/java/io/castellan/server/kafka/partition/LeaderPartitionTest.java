@@ -128,9 +128,9 @@ class LeaderPartitionTest {
   }
 
   /**
-   * The leader skips an idle partition in the Fetch requests of a caught-up follower. It must stop
-   * doing so once the follower is removed from the ISR, because only a fetch of the partition lets
-   * the follower rejoin.
+   * As an optimization, the leader does not read an idle partition when it serves a caught-up
+   * follower's Fetch. Once that follower is removed from the ISR, the leader must read the
+   * partition again, because only that lets the follower rejoin.
    */
   @Test
   void isrShrinkWakesFollowerWaitingOnIdlePartition() throws Exception {
@@ -150,8 +150,8 @@ class LeaderPartitionTest {
 
     shrink.callback().accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF), false, 1));
     ReplicaManagerFixture.await(() -> woken.get() == 1);
-    // A follower outside the ISR must keep fetching to rejoin it, so the leader wakes it
-    // immediately when it tries to wait for new data.
+    // A follower outside the ISR must keep fetching this partition to rejoin the ISR. The leader
+    // therefore does not let that follower wait for new data, but wakes it immediately.
     park(8, woken);
     assertEquals(2, woken.get());
   }
@@ -228,8 +228,9 @@ class LeaderPartitionTest {
   }
 
   /**
-   * A missing log is only a warning while another ISR member can lead. An ERROR line would prompt
-   * the operator to force a leader election, which would lose that member's records.
+   * A missing log is reported at WARN rather than ERROR while another ISR member can lead. An ERROR
+   * line would prompt the operator to force a leader election, which would lose that member's
+   * records.
    */
   @Test
   void missingLogIsLoggedAsErrorOnlyIfNoOtherIsrMemberCanLead() {
@@ -250,7 +251,7 @@ class LeaderPartitionTest {
   }
 
   @Test
-  void replicaOnReplacedDiskMayBecomeLeaderAfterItHasBeenFollower() {
+  void replicaOnReplacedDiskMayBecomeLeaderAfterFollowingAnotherLeader() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     List<Integer> both = List.of(SELF, 8);
     assertEquals(ErrorCode.NONE, broker.applyLeaderAndIsr(ORDERS, 8, 4, List.of(8), both));

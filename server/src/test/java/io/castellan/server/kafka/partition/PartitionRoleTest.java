@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class PartitionRoleTest {
   /**
-   * The replicas that a reassignment is adding lag until it completes, which must not trigger an
-   * under-replication alert.
+   * A replica that a reassignment is adding is out of sync until it has caught up. That must not
+   * trigger an under-replication alert.
    */
   @Test
   void addingReplicasDoNotMakePartitionUnderReplicated() {

@@ -25,7 +25,7 @@ class PendingTopicIdWriteTest {
   }
 
   @Test
-  void writesFileOnlyOnce() throws Exception {
+  void writesPartitionMetadataFileOnlyOnce() throws Exception {
     PendingTopicIdWrite pendingWrite = new PendingTopicIdWrite(directory, ID);
     pendingWrite.write();
     assertEquals(ID, PartitionMetadataFile.read(directory));
@@ -43,8 +43,8 @@ class PendingTopicIdWriteTest {
   }
 
   /**
-   * A topic is deleted on a full disk and recreated while the old topic id's write is still
-   * pending.
+   * Covers a topic that is deleted on a full disk and then recreated while the write of the old
+   * topic id to partition.metadata is still pending.
    */
   @Test
   void failedWriteIsNotRetriedAfterCancel() throws Exception {

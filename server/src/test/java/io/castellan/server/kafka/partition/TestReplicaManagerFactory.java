@@ -33,7 +33,10 @@ public final class TestReplicaManagerFactory {
 
   private TestReplicaManagerFactory() {}
 
-  /** Opens the logs; checkpoints are written on the first of the storage lanes. */
+  /**
+   * Opens the logs and returns a replica manager that uses the first storage lane to write
+   * checkpoints.
+   */
   public static ReplicaManager open(int brokerId, LogDirectories directories, LaneGroup lanes) {
     return ReplicaManager.open(
         new ReplicaManager.Config(

@@ -18,7 +18,8 @@ class ThrottlerTest {
     Throttler throttler = new Throttler(() -> 10_000, clock::nanoTime);
     clock.advanceMs(400);
     long start = System.nanoTime();
-    // these bytes take 500 ms at the rate limit, and only 400 ms have passed
+    // At the rate limit, 5,000 bytes take 500 ms. Only 400 ms have passed, so this call must sleep
+    // for 100 ms.
     throttler.maybeThrottle(5_000);
     assertTrue(System.nanoTime() - start >= TimeUnit.MILLISECONDS.toNanos(100));
   }
@@ -52,7 +53,9 @@ class ThrottlerTest {
             () -> {
               for (int i = 0; i < 1_000; i++) {
                 clock.advanceMs(1_001_000);
-                throttler.maybeThrottle(1_000); // a throttled call would sleep for about 15 minutes
+                // If this call were wrongly throttled, it would sleep for about 15 minutes and the
+                // test would fail.
+                throttler.maybeThrottle(1_000);
               }
             });
     cleaner.start();

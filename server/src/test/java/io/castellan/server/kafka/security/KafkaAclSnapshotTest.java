@@ -94,7 +94,7 @@ class KafkaAclSnapshotTest {
   }
 
   @Test
-  void authorizeByResourceTypeAllowsUnlessDenyAclsCoverEveryAllowAcl() {
+  void authorizeByResourceTypeSucceedsIfSomeAllowAclIsNotOverriddenByDeny() {
     KafkaAclSnapshot snapshot =
         with(KafkaAclSnapshot.EMPTY, topics("a."), acl(BOB, "*", KafkaAclOperation.WRITE, true));
 

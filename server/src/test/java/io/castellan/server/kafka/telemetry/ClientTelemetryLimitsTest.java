@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 
 class ClientTelemetryLimitsTest {
   /**
-   * The bytes that a time series with a three-character name and no labels counts against the
-   * memory limit.
+   * The estimated size in bytes, for the memory limit, of a time series with a three-character name
+   * and no labels.
    */
   private static final int PLAIN_BYTES = 206;
 
@@ -39,7 +39,7 @@ class ClientTelemetryLimitsTest {
   }
 
   @Test
-  void storesNothingWithoutSubscription() {
+  void storesNoPushedMetricsWithoutSubscription() {
     push(telemetry, new Uuid(1, 1), series(3));
     assertEquals(List.of(), stored());
   }

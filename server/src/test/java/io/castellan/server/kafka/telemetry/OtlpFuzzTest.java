@@ -82,8 +82,8 @@ class OtlpFuzzTest implements FuzzTarget {
       // fields that the broker skips.
       return true;
     }
-    // Compare the two parsers on the re-serialized payload, which has each field once and in order,
-    // as real clients write it.
+    // Compare the broker's parser with Google's. Use the payload as Google's library serializes it
+    // again, because it then has each field once and in order, as real clients write it.
     assertEquals(points(data), read(data.toByteArray()));
     return true;
   }

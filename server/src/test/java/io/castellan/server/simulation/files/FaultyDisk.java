@@ -125,7 +125,10 @@ public final class FaultyDisk {
     return operations.stream().filter(matcher).count();
   }
 
-  /** Clears the recorded operations, but not the journal. */
+  /**
+   * Clears the list of operations that {@link #count} searches. The journal of disk changes, which
+   * is used to simulate crashes, is kept.
+   */
   public synchronized void clearOperations() {
     operations.clear();
   }

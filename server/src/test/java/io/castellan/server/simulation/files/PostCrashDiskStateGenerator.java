@@ -46,15 +46,18 @@ public final class PostCrashDiskStateGenerator {
     return crashPoint;
   }
 
-  /** Returns the last point at which a crash can be simulated, which is the end of the journal. */
+  /**
+   * Returns the last point at which a crash can be simulated, which is after all recorded disk
+   * changes.
+   */
   public int end() {
     return changes.size();
   }
 
   /**
-   * Applies the changes up to a crash point.
+   * Replays the recorded disk changes up to the point at which a crash is to be simulated.
    *
-   * @param to the target, which must not be before the current crash point
+   * @param to that point, which must not be before the current one
    */
   public void advanceTo(int to) {
     if (to < crashPoint) {

@@ -25,7 +25,7 @@ sealed interface SimulatedDiskChange {
 
   /** An atomic change to directory entries. */
   sealed interface DirectoryChange extends SimulatedDiskChange {
-    /** Returns true if the change affects this directory. */
+    /** Returns true if the change affects the given directory. */
     boolean touches(int directory);
   }
 

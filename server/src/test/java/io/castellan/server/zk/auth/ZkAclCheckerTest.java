@@ -70,7 +70,7 @@ class ZkAclCheckerTest {
   }
 
   @Test
-  void saslIdMatchesAclWithSameNameOrWildcardUserAndSuperMatchesEveryAcl() {
+  void saslIdMatchesOwnNameOrWildcardAndSuperUserMatchesAnyAcl() {
     assertTrue(saslMatches("bob", "bob"));
     assertFalse(saslMatches("bob", "alice"));
     assertTrue(saslMatches("bob", "anyone-known"));

@@ -84,8 +84,8 @@ class AsyncZkTxnLogAppenderTest {
   }
 
   /**
-   * An fsync can unexpectedly take seconds, and an event loop that ran it would read no heartbeats
-   * meanwhile.
+   * A quorum member must not fsync on an event loop. An fsync can unexpectedly take seconds, during
+   * which the event loop would read no heartbeats.
    */
   @Test
   void quorumMemberAlwaysFsyncsOnTxnLogThread() throws Exception {

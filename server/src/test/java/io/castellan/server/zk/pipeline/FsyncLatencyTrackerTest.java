@@ -13,7 +13,7 @@ class FsyncLatencyTrackerTest {
   private long nowNanos = Long.MAX_VALUE - 1_000_000;
 
   @Test
-  void diskIsNotFastUntilEnoughFsyncsAreSampled() {
+  void diskIsClassifiedAsFastOnlyAfterEnoughFsyncsAreSampled() {
     for (int i = 0; i < FsyncLatencyTracker.MIN_SAMPLES; i++) {
       assertFalse(tracker.isFast());
       fsync(FAST_NANOS);
@@ -22,7 +22,7 @@ class FsyncLatencyTrackerTest {
   }
 
   @Test
-  void diskWithHighAverageFsyncLatencyIsNotFast() {
+  void diskIsClassifiedAsSlowWhileAverageFsyncLatencyIsHigh() {
     fsyncRepeatedly(2 * FsyncLatencyTracker.FAST_NANOS);
     assertFalse(tracker.isFast());
     fsyncRepeatedly(FAST_NANOS);
@@ -32,7 +32,7 @@ class FsyncLatencyTrackerTest {
   }
 
   @Test
-  void oneSlowFsyncMarksDiskAsSlowForThousandTimesThatFsyncDuration() {
+  void slowFsyncMarksDiskSlowForPeriodProportionalToItsLatency() {
     fsyncRepeatedly(FAST_NANOS);
     fsync(20 * FsyncLatencyTracker.SLOW_NANOS);
     fsync(FsyncLatencyTracker.SLOW_NANOS);

@@ -91,7 +91,7 @@ class ProposalBatchPolicyTest {
   }
 
   @Test
-  void resetClearsBatchStateOfPreviousRole() {
+  void resetDiscardsPendingBatchSoNextWriteIsNotDelayed() {
     plan(ALICE);
     send();
     plan(BOB);

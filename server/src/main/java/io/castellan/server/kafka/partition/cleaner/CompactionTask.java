@@ -56,8 +56,8 @@ public final class CompactionTask {
   private @Nullable LogCompaction compaction;
 
   /**
-   * The progress of the latest segment swap. Written on the log's lane while the cleaner lane waits
-   * for the swap.
+   * How far the replacement of the original segments by the latest compacted segment has
+   * progressed. Written on the log's lane while the cleaner lane waits for the replacement.
    */
   private SwapState swapState = SwapState.NOT_STARTED;
 
@@ -154,8 +154,9 @@ public final class CompactionTask {
   }
 
   /**
-   * Replaces a group of segments with its compacted segment, on the log's lane. Returns the last
-   * record of each producer, or null if the log has changed or is being moved to another directory.
+   * Replaces a group of segments with the result of compacting them. Runs on the log's lane.
+   * Returns the last record of each producer, or null if nothing was replaced because the log has
+   * changed or is being moved to another directory.
    */
   private @Nullable Map<Long, ProducerLastRecord> replace(
       PartitionLog partitionLog, CompactedSegmentReplacement cleaned) {
@@ -175,8 +176,8 @@ public final class CompactionTask {
     runStep(
         () -> {
           if (producers == null && swapState == SwapState.STARTED) {
-            // The swap failed midway, so the compacted segment may be the only copy. Keep it; the
-            // next startup completes the swap.
+            // Replacing the original segments failed midway, so the compacted segment may be the
+            // only copy of their records. Keep it; the next startup completes the replacement.
             throw new LogCleaningAbortedException();
           } else if (producers == null) {
             cleaned.discard();
@@ -221,7 +222,10 @@ public final class CompactionTask {
             });
   }
 
-  /** The progress of the latest segment swap. */
+  /**
+   * How far the replacement of the original segments by the latest compacted segment has
+   * progressed.
+   */
   private enum SwapState {
     NOT_STARTED,
     REJECTED,

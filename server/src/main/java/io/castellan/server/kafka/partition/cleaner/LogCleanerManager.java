@@ -30,7 +30,10 @@ public final class LogCleanerManager {
   private final HostedPartitionRegistry registry;
   private final Set<TopicPartition> inProgress = new HashSet<>();
 
-  /** The time until which each log with an aborted compaction is skipped. */
+  /**
+   * For each log whose compaction was aborted, the time until which the cleaner does not select
+   * that log again.
+   */
   private final Map<TopicPartition, Long> backoffUntilMs = new HashMap<>();
 
   /**

@@ -25,7 +25,10 @@ public final class FutureLogCopier {
 
   private static final int CHUNK_BYTES = 1 << 20;
 
-  /** The maximum number of chunks to copy while the partition's lane is blocked for the swap. */
+  /**
+   * The maximum number of chunks to copy in the final step of a move, during which appends to the
+   * partition are blocked.
+   */
   private static final int MAX_FINAL_CHUNKS = 4;
 
   /**
@@ -63,7 +66,7 @@ public final class FutureLogCopier {
   }
 
   /**
-   * Copies the next chunk.
+   * Copies the next chunk of records from the source log to the future log.
    *
    * @return the number of bytes copied, or {@link #CAUGHT_UP}
    */
@@ -78,7 +81,8 @@ public final class FutureLogCopier {
     }
     long offset = future.logEndOffset();
     if (offset < source.logStartOffset()) {
-      // The source's log start offset has passed the future log's end, so restart from there.
+      // The source log's start offset is beyond the future log's end offset, so empty the future
+      // log and restart it at that start offset.
       future.truncateFullyAndStartAt(source.logStartOffset(), nowMs);
       move.deletions().deleteDue(Long.MAX_VALUE);
       offset = future.logEndOffset();
@@ -113,7 +117,8 @@ public final class FutureLogCopier {
   }
 
   /**
-   * Copies the last few chunks while appends to the source are blocked.
+   * Copies the last records of the source log to the future log while appends to the source are
+   * blocked.
    *
    * @return false if too much remains, so that the future log must keep catching up
    */

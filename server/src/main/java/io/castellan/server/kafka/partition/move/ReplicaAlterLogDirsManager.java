@@ -43,7 +43,10 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
   private static final Logger log = LoggerFactory.getLogger(ReplicaAlterLogDirsManager.class);
   private static final long RETRY_MS = 1000;
 
-  /** The longest that a throttled move sleeps before it checks the rate again. */
+  /**
+   * The longest time that a throttled move between log directories sleeps before it checks the rate
+   * limit again.
+   */
   private static final long THROTTLE_RECHECK_MS = 1000;
 
   private final LogManager logManager;
@@ -261,10 +264,13 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     return future;
   }
 
-  /** Deletes the future log of a cancelled move. The source log has all its records. */
+  /**
+   * Deletes the future log of a cancelled move. No data is lost, because the source log still has
+   * every record.
+   */
   private void discard(LogDirMove move) {
-    // Cancelling the move already resumed compaction of the source log, but the partition may have
-    // suspended compaction only after that. Resume it again to be sure.
+    // Resume compaction of the source log again. Cancelling the move already resumed it, but the
+    // partition's lane may have suspended it for this move only after the cancellation.
     resumeCompaction(move);
     PartitionLog future = move.future();
     if (future != null) {

@@ -21,8 +21,9 @@ public final class FollowerFetchStateMachine {
    * The follower must fetch from the leader.
    *
    * @param offset the follower's log end offset
-   * @param lastEpoch the follower's latest leader epoch if the leader reports diverging epochs,
-   *     otherwise {@link LeaderEpochEndOffset#UNDEFINED_EPOCH}
+   * @param lastEpoch the follower's latest leader epoch, or {@link
+   *     LeaderEpochEndOffset#UNDEFINED_EPOCH} if the Fetch version is too old for the leader to
+   *     report a diverging epoch
    */
   public record Fetch(long offset, int lastEpoch) implements Step {}
 

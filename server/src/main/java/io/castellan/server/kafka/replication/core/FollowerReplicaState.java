@@ -80,9 +80,10 @@ final class FollowerReplicaState {
   }
 
   /**
-   * Records a fetch. The follower is caught up as of now if it fetches from the leader's log end
-   * offset, or as of its previous fetch if it has reached the log end offset of that time. Without
-   * the second rule, a follower would never count as caught up under continuous appends.
+   * Records a follower's fetch. If the fetch offset is at the leader's log end offset, the follower
+   * is caught up now. If it has only reached the log end offset that the leader had at the previous
+   * fetch, the follower was caught up at the time of that fetch. Without the second rule, a
+   * follower would never count as caught up under continuous appends.
    */
   void onFetch(
       long fetchOffset, long startOffset, long fetchBrokerEpoch, long leaderEndOffset, long nowMs) {
@@ -99,8 +100,8 @@ final class FollowerReplicaState {
   }
 
   /**
-   * Records that the follower was caught up at the time of its last fetch, which skipped this
-   * partition because the partition had not changed.
+   * Records that the follower was caught up at the time of its last Fetch request. The leader did
+   * not process this partition in that request, because the partition had not changed.
    */
   void onCaughtUpWhileParked(long fetchTimeMs) {
     lastCaughtUpMs = Math.max(lastCaughtUpMs, fetchTimeMs);

@@ -16,7 +16,7 @@ public record InitialLeaderPartitionState(
     List<Integer> isr,
     List<Integer> replicas,
     long epochStartOffset) {
-  /** Copies the lists. */
+  /** Makes immutable copies of the ISR and the replica list. */
   public InitialLeaderPartitionState {
     isr = List.copyOf(isr);
     replicas = List.copyOf(replicas);

@@ -73,7 +73,7 @@ public final class IsrAndHighWatermarkTracker {
     return isr;
   }
 
-  /** Returns the partition epoch of {@link #isr}. */
+  /** Returns the partition epoch at which the ISR returned by {@link #isr} was committed. */
   public int partitionEpoch() {
     return partitionEpoch;
   }
@@ -102,8 +102,8 @@ public final class IsrAndHighWatermarkTracker {
   }
 
   /**
-   * Records that a follower was still caught up while the leader was skipping this idle partition
-   * in the follower's Fetch requests.
+   * Records that a follower stayed caught up while this partition was idle. During that time the
+   * leader did not process the partition in the follower's Fetch requests.
    *
    * @param fetchTimeMs the time of the follower's last fetch before the leader's log grew
    */

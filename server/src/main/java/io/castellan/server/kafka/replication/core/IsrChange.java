@@ -13,7 +13,7 @@ import java.util.List;
  */
 public record IsrChange(
     List<Integer> isr, List<Long> brokerEpochs, int leaderEpoch, int partitionEpoch) {
-  /** Copies the lists. */
+  /** Makes immutable copies of the ISR and the broker epochs. */
   public IsrChange {
     isr = List.copyOf(isr);
     brokerEpochs = List.copyOf(brokerEpochs);

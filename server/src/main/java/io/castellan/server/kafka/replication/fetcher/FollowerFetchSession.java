@@ -47,10 +47,12 @@ final class FollowerFetchSession {
   private final Map<TopicPartition, Entry> current = new LinkedHashMap<>();
   private final Map<TopicPartition, Entry> sent = new HashMap<>();
 
-  /** The partitions for which {@code current} and {@code sent} may differ. */
+  /**
+   * The partitions whose fetch parameters may have changed since they were last sent to the leader.
+   */
   private final Set<TopicPartition> changed = new LinkedHashSet<>();
 
-  /** The number of partitions in {@code current} that have no topic id. */
+  /** The number of partitions in the fetch session that have no topic id. */
   private int missingTopicIdCount;
 
   private boolean sentWithTopicIds;
@@ -131,7 +133,9 @@ final class FollowerFetchSession {
   /** Identifies a topic in a request, by either name or id. */
   private record Topic(String name, Uuid id) {}
 
-  /** Creates a request's topic entry from a name, an id and partitions. */
+  /**
+   * Creates the entry for one topic in a Fetch request, from the topic's name, id and partitions.
+   */
   private interface TopicFactory<T, P> {
     T of(String name, Uuid id, List<P> partitions);
   }

@@ -200,7 +200,8 @@ final class ReplicaFetcher {
   private void onPartitionReady(PartitionFetchState fetchState, ReplicaFetcherAction next) {
     partitionsInProgress--;
     if (partitions.get(fetchState.partition().topicPartition()) == fetchState) {
-      // Apply the action only if the partition's state was not replaced or removed in the meantime.
+      // The partition may have been removed from this fetcher, or added again, while it processed
+      // the response. Apply its next action only if neither happened.
       applyNextAction(fetchState, next);
     }
     maybeSendRequest();
@@ -467,9 +468,9 @@ final class ReplicaFetcher {
           public void onResponse(R response) {
             requestInFlight = false;
             lastFailure = "";
-            // Hold the count above zero while the response is handed to the partitions. Otherwise a
-            // partition that finishes at once could trigger the next request before the others have
-            // received their data.
+            // Keep partitionsInProgress above zero while the response is handed to the partitions.
+            // Otherwise a partition that finishes at once could trigger the next request before the
+            // others have received their data.
             partitionsInProgress++;
             if (!closed) {
               consumer.accept(response);

@@ -76,8 +76,8 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   }
 
   /**
-   * Notifies all fetchers of the partition's former leader, because the partition may be in the
-   * middle of a transfer between two of them.
+   * Notifies every fetcher that fetches from the partition's former leader. All of them are
+   * notified because the partition may be moving from one of those fetchers to another.
    */
   @Override
   public void onPartitionRemoved(TopicPartition partition, int leader) {

@@ -23,7 +23,10 @@ final class ReplicaFetcherResponseHandler {
 
   private final ReplicaFetcher fetcher;
 
-  /** The partitions with a new error in the current response, grouped by error. */
+  /**
+   * The partitions whose error in the current response differs from their previous one, grouped by
+   * error for logging.
+   */
   private final Map<ErrorCode, List<PartitionFetchState>> errorsToLog =
       new EnumMap<>(ErrorCode.class);
 

@@ -79,7 +79,9 @@ final class ShareCoordinatorPartitionState {
             .toList());
   }
 
-  /** Returns the state in the form sent to a partition leader. */
+  /**
+   * Returns the share partition's state in the form in which it is sent to the partition leader.
+   */
   PersistedSharePartitionState toPersistedState() {
     return new PersistedSharePartitionState(
         stateEpoch,
@@ -116,7 +118,9 @@ final class ShareCoordinatorPartitionState {
     return createdMs;
   }
 
-  /** Returns the number of updates applied since the snapshot. */
+  /**
+   * Returns the number of ShareUpdate records applied since the share partition's last snapshot.
+   */
   int updatesSinceSnapshot() {
     return updatesSinceSnapshot;
   }

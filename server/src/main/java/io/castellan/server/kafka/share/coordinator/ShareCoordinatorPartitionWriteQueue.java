@@ -35,7 +35,10 @@ final class ShareCoordinatorPartitionWriteQueue {
    */
   private boolean logMayDiverge;
 
-  /** A request that runs when no write is in flight. */
+  /**
+   * A share coordinator request that is deferred until no write for its share partition is in
+   * flight.
+   */
   interface Operation {
     void run(long nowMs, CoordinatorEffects out);
   }
@@ -101,7 +104,7 @@ final class ShareCoordinatorPartitionWriteQueue {
         out);
   }
 
-  /** Writes a tombstone. */
+  /** Deletes the share partition's state by writing a tombstone record. */
   void delete(Consumer<ErrorCode> callback, CoordinatorEffects out) {
     append(ShareGroupStateRecordSerde.tombstone(key), () -> state = null, callback, out);
   }

@@ -314,9 +314,9 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {}
 
   /**
-   * Does nothing when a transaction commits on the share state topic. Coordinators never write
-   * transactionally to this topic. A client with write access can, but its records have already
-   * been replayed like any others.
+   * Does nothing when a transaction commits on the share state topic. Coordinators never write to
+   * this topic transactionally. A client with write access can, but the coordinator has already
+   * applied such records when it replayed them.
    */
   @Override
   public void onTransactionCommitted(long nowMs) {}

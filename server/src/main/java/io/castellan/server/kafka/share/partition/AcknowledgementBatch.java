@@ -10,7 +10,7 @@ import java.util.List;
  * @param types one acknowledge type per record, or a single type for the whole range
  */
 public record AcknowledgementBatch(long firstOffset, long lastOffset, List<Byte> types) {
-  /** There is no record at this offset. */
+  /** The acknowledge type for an offset that has no record. */
   static final byte GAP = 0;
 
   /** The record was processed successfully. */

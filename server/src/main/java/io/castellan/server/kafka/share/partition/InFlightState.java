@@ -62,7 +62,10 @@ record InFlightState(
     return new InFlightState(state, deliveryCount, memberId, untilMs, null);
   }
 
-  /** Returns a copy with a state transition that is being written. */
+  /**
+   * Returns a copy whose pending state is the given one. The pending state takes effect once the
+   * share coordinator has persisted it.
+   */
   InFlightState withPendingState(RecordState after) {
     return new InFlightState(state, deliveryCount, memberId, lockedUntilMs, after);
   }

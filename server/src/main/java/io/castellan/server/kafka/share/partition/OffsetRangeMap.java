@@ -29,7 +29,7 @@ public final class OffsetRangeMap<V> {
     }
   }
 
-  /** Computes a new value from the current one. */
+  /** A function that computes the new value of an offset range from its current value. */
   public interface ValueUpdate<V> {
     /**
      * Returns the new value. Called once for each subrange with a uniform value.

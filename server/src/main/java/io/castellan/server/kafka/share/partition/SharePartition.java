@@ -203,8 +203,8 @@ public final class SharePartition {
   }
 
   /**
-   * Returns the records to write to the dead-letter topic, each only once. Call it after the state
-   * is read and after each state write.
+   * Returns the records that must be written to the dead-letter topic and that no earlier call has
+   * returned. Call this after the share partition's state is loaded and after each state write.
    */
   public List<DeadLetterOffsetRange> pollDeadLetters() {
     return deadLetters.pollNew();

@@ -43,13 +43,13 @@ public record SharePartitionConfig(
 
   /** The strategy that chooses the initial start offset of a share partition. */
   public sealed interface AutoOffsetReset {
-    /** Starts at the end of the partition. */
+    /** Starts consuming at the end of the partition. */
     record Latest() implements AutoOffsetReset {}
 
-    /** Starts at the log start offset. */
+    /** Starts consuming at the log start offset. */
     record Earliest() implements AutoOffsetReset {}
 
-    /** Starts at the first record that is no older than the given age. */
+    /** Starts consuming at the first record that is no older than the given age. */
     record ByDuration(Duration age) implements AutoOffsetReset {}
 
     /**

@@ -15,7 +15,10 @@ public final class DeadLetterTopicManager {
   /** The default of {@code message.max.bytes}. */
   private static final int MAX_BATCH_BYTES = 1_048_588;
 
-  /** The operations needed on the dead-letter topics themselves. */
+  /**
+   * The cluster operations that this class needs: creating a dead-letter topic and loading its
+   * config.
+   */
   public interface TopicOperations {
     /** Requests the creation of a topic. */
     void create(String name);
@@ -58,7 +61,10 @@ public final class DeadLetterTopicManager {
     return cluster.get().topic(name);
   }
 
-  /** Returns the reason why the topic cannot be used; null if it can, or if it can be created. */
+  /**
+   * Returns the reason why a topic cannot serve as a dead-letter topic. Returns null if the topic
+   * is usable or can be created automatically.
+   */
   @Nullable String validate(String name, @Nullable TopicImage topic) {
     ShareGroupDeadLetterSettings config = brokerConfig.get();
     if (!name.startsWith(config.prefix())) {

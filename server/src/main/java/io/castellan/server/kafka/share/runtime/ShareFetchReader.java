@@ -50,7 +50,8 @@ final class ShareFetchReader {
 
   /**
    * Returns how many bytes a member could fetch now, up to {@code wantedBytes}, without acquiring
-   * them. Returns {@code wantedBytes} if waiting for appends would not help.
+   * any records. If waiting for more appends would not give the member more data, returns {@code
+   * wantedBytes} so that the fetch does not wait.
    */
   static int readyBytes(
       SharePartition sharePartition, LogView view, SharePartitionConfig config, int wantedBytes) {
@@ -114,7 +115,10 @@ final class ShareFetchReader {
     return SharePartitionFetchResult.empty(ErrorCode.NONE);
   }
 
-  /** Converts the batches, marking control batches and those of aborted transactions as skipped. */
+  /**
+   * Returns the offset range of each batch. Control batches and batches of aborted transactions are
+   * marked as not to be delivered.
+   */
   private static List<ShareFetchBatchRange> markSkippedBatches(
       List<LogSliceBatchHeader> batches,
       LogView view,
@@ -139,7 +143,10 @@ final class ShareFetchReader {
         && txn.lastOffset() >= batch.lastOffset();
   }
 
-  /** Trims the slice to the batches that span the acquired records. */
+  /**
+   * Trims the data read from the log so that it starts and ends with a batch that contains acquired
+   * records.
+   */
   private static LogSegmentSlice trimToAcquired(
       LogSegmentSlice slice, List<LogSliceBatchHeader> batches, List<AcquiredRecords> acquired) {
     long first = acquired.get(0).firstOffset();

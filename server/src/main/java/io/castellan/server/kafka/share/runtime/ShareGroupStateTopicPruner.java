@@ -20,7 +20,10 @@ import org.slf4j.LoggerFactory;
 public final class ShareGroupStateTopicPruner {
   private static final Logger log = LoggerFactory.getLogger(ShareGroupStateTopicPruner.class);
 
-  /** The minimum log size to prune. Smaller logs load too quickly to be worth the snapshots. */
+  /**
+   * The minimum number of records that a share state log must have to be pruned. A smaller log
+   * loads quickly anyway, so writing the snapshots that pruning needs is not worthwhile.
+   */
   private static final int MIN_RECORDS = 10_000;
 
   private static final int TIMEOUT_MS = 30_000;
@@ -69,7 +72,8 @@ public final class ShareGroupStateTopicPruner {
   }
 
   /**
-   * Writes snapshots, which supersede all records now in the log, and then deletes those records.
+   * Writes a snapshot of every share partition to the share state log, and then deletes the older
+   * records, which the snapshots make redundant.
    */
   private void prune(HostedPartitionHandle partition, int partitionIndex, long until) {
     runtime.submit(

@@ -35,8 +35,8 @@ final class SharePartitionHolder {
   private static final long IDLE_TIMEOUT_MS = 300_000;
 
   /**
-   * How long after waking a delayed share fetch to check whether it acquired the available records,
-   * so that another fetch can be woken if it did not. The delay doubles on each check.
+   * The delay between waking a delayed share fetch and checking whether it acquired the available
+   * records. If it did not, another fetch is woken. The delay doubles on each check.
    */
   private static final long RECHECK_DELAY_MS = 10;
 
@@ -345,9 +345,9 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Queues a task on the lane that removes this holder from the share partition manager. The task
-   * does nothing if the share partition is being reloaded by then, as happens after a leader epoch
-   * change. Otherwise one share partition could end up with two holders.
+   * Queues a task that removes this object from the share partition manager. The task does nothing
+   * if the share partition is being reloaded by then, as happens after a leader epoch change.
+   * Removing it during a reload could leave two objects managing one share partition.
    */
   private void removeIfUnused() {
     lane.execute(

@@ -31,7 +31,10 @@ public final class SharePartitionManager implements AutoCloseable {
   private final DeadLetterWriter deadLetters;
   private final Function<String, SharePartitionConfig> configsByGroup;
 
-  /** The share partition holders. Each is looked up, created and removed only on its own lane. */
+  /**
+   * The object that loads and holds each share partition. An entry is looked up, created and
+   * removed only on that share partition's lane.
+   */
   private final Map<SharePartitionKey, SharePartitionHolder> holders = new ConcurrentHashMap<>();
 
   private final AtomicBoolean started = new AtomicBoolean();
@@ -149,8 +152,9 @@ public final class SharePartitionManager implements AutoCloseable {
   }
 
   /**
-   * Maps an error to the ShareFetch error. An unavailable share coordinator or an uninitialized
-   * share partition just yields an empty response.
+   * Converts an internal error into the error code of a ShareFetch response. If the share
+   * coordinator is unavailable or the share partition is not initialized, the client gets an empty
+   * response without an error.
    */
   private static ErrorCode toFetchError(ErrorCode error) {
     return switch (error) {

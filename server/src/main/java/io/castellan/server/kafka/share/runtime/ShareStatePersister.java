@@ -33,6 +33,9 @@ public interface ShareStatePersister {
   /** Deletes a share partition's state; see {@link ShareCoordinatorShard#delete}. */
   void delete(SharePartitionKey key, Consumer<ErrorCode> callback);
 
-  /** Reads a state summary; see {@link ShareCoordinatorShard#summary}. */
+  /**
+   * Reads a share partition's state without its per-record states; see {@link
+   * ShareCoordinatorShard#summary}.
+   */
   void summary(SharePartitionKey key, BiConsumer<ErrorCode, SharePartitionStateSummary> callback);
 }

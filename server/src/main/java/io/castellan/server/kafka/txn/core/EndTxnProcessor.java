@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Commits and aborts transactions in two phases (KIP-98). First the irrevocable prepare record is
- * written, and the client gets its response. Then markers are sent to all partitions, with
- * unlimited retries, and the complete record is written. Owned by its shard.
+ * Commits and aborts transactions in two phases (KIP-98). First the irrevocable PrepareCommit or
+ * PrepareAbort record is written, and the client gets its response. Then markers are sent to all
+ * partitions, with unlimited retries, and the CompleteCommit or CompleteAbort record is written.
+ * Owned by its coordinator shard.
  */
 final class EndTxnProcessor {
   /**
@@ -194,8 +195,8 @@ final class EndTxnProcessor {
         || sent.coordinatorEpoch() != coordinatorEpoch
         || sent.producerId() != current.producerId()
         || sent.epoch() != current.epoch()) {
-      // The result is stale: it belongs to an earlier transaction or coordinator epoch, or the
-      // complete record is already being written.
+      // Ignore these marker results. They belong to an earlier transaction or coordinator epoch, or
+      // the CompleteCommit or CompleteAbort record is already being written.
       return;
     }
     boolean failed = false;

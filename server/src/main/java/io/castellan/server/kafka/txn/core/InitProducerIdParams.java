@@ -14,7 +14,10 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 public record InitProducerIdParams(
     String transactionalId, int timeoutMs, long producerId, short epoch, long spareProducerId) {
 
-  /** Returns a copy with a spare producer id. */
+  /**
+   * Returns a copy that carries an unused producer id, for the coordinator to assign if it needs a
+   * new one.
+   */
   public InitProducerIdParams withSpareProducerId(long id) {
     return new InitProducerIdParams(transactionalId, timeoutMs, producerId, epoch, id);
   }

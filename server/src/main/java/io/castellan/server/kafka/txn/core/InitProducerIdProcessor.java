@@ -120,8 +120,9 @@ final class InitProducerIdProcessor {
   }
 
   /**
-   * Returns whether the request's producer id is valid. It must be the current id, or the previous
-   * id if the request retries the call that replaced that id because its epoch was exhausted.
+   * Returns whether the request's producer id is valid. The current id is always valid. The
+   * previous id is valid only in a retry of the request that replaced it when its epoch was
+   * exhausted.
    */
   private static boolean isValidProducerId(
       InitProducerIdParams request,

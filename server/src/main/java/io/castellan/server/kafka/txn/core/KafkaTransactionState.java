@@ -26,7 +26,10 @@ public enum KafkaTransactionState {
   COMPLETE_ABORT(5, "CompleteAbort"),
   /** The transactional id has expired. Never stored; the log has a tombstone instead. */
   DEAD(6, "Dead"),
-  /** A transient state that Apache Kafka uses in memory only. */
+  /**
+   * A transient transaction state that Apache Kafka uses while it fences a producer, and never
+   * writes to the log.
+   */
   PREPARE_EPOCH_FENCE(7, "PrepareEpochFence");
 
   private final byte code;
@@ -42,7 +45,7 @@ public enum KafkaTransactionState {
     return text;
   }
 
-  /** Returns the code stored in the log. */
+  /** Returns the code that represents this state in the transaction log. */
   byte code() {
     return code;
   }

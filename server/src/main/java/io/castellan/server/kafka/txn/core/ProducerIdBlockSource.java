@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
 public interface ProducerIdBlockSource {
 
   /**
-   * Reserves a block that is unique in the cluster.
+   * Reserves a block of producer ids that no other broker will receive.
    *
-   * @param callback receives the durably reserved block, or null if none is available now; runs on
-   *     any thread
+   * @param callback receives the block once the reservation is durable, or null if no block is
+   *     available now; runs on any thread
    */
   void reserve(Consumer<@Nullable ProducerIdBlock> callback);
 }

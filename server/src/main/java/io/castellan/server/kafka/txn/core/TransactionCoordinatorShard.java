@@ -220,9 +220,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns true, so that loading finishes only once the whole ISR has the loaded records.
-   * Otherwise markers could be written for a commit or abort that the next coordinator decides
-   * differently.
+   * Returns true, so that the coordinator finishes loading only once the whole ISR has the
+   * transaction log records that it loaded. Otherwise it could write markers for a commit or abort
+   * decision that is then lost in a failover.
    */
   @Override
   public boolean waitsForReplicas() {
@@ -254,9 +254,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Schedules the expiration checks after a client commits a transaction that wrote to {@code
-   * __transaction_state} itself. Coordinators never write transactionally to this topic, but a
-   * client with write access can. That client's records have already been replayed like any others.
+   * Schedules the expiration checks when a transaction that wrote to {@code __transaction_state}
+   * commits. Coordinators never write to this topic transactionally, but a client with write access
+   * can. Such a client's records have already been replayed and may have added transactional ids.
    */
   @Override
   public void onTransactionCommitted(long nowMs) {
@@ -265,8 +265,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onUnloaded(long nowMs, CoordinatorEffects out) {
-    // Requests that are waiting for a log append need no response here; they are completed when
-    // that append fails.
+    // Do not respond here to requests that are waiting for a write to the transaction log. They get
+    // their response when that write fails.
     entries.clear();
     waiters.onUnloaded(out);
   }

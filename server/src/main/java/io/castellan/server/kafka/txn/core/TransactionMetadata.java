@@ -183,7 +183,7 @@ public record TransactionMetadata(
     return epochBump.hasNextProducerId() ? epochBump.nextProducerId() : producerId;
   }
 
-  /** Returns the epoch that belongs to {@link #clientProducerId}. */
+  /** Returns the producer epoch that clients must use together with {@link #clientProducerId}. */
   short clientProducerEpoch() {
     return epochBump.hasNextProducerId() ? 0 : epoch;
   }

@@ -13,11 +13,16 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  */
 record TransactionV2ProducerState(
     boolean bumpsEpoch, long previousProducerId, long nextProducerId) {
-  /** Transaction V1, in which ending a transaction keeps the epoch. */
+  /**
+   * The state of a producer that uses transaction V1, in which ending a transaction does not bump
+   * the epoch.
+   */
   static final TransactionV2ProducerState NONE =
       new TransactionV2ProducerState(false, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
 
-  /** Transaction V2 without a producer id rotation. */
+  /**
+   * The state of a producer that uses transaction V2 and whose producer id is not being replaced.
+   */
   static final TransactionV2ProducerState BUMP =
       new TransactionV2ProducerState(true, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
 

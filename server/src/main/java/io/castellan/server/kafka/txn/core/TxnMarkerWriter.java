@@ -6,6 +6,6 @@ package io.castellan.server.kafka.txn.core;
  * unloaded first.
  */
 public interface TxnMarkerWriter {
-  /** Sends the markers once, without retries. */
+  /** Makes a single attempt to send the transaction markers, without retries. */
   void write(TxnMarkers markers);
 }

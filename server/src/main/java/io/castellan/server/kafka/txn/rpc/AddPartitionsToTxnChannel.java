@@ -40,9 +40,9 @@ public final class AddPartitionsToTxnChannel {
       Consumer<Function<TopicPartition, ErrorCode>> callback) {}
 
   /**
-   * Creates a channel.
+   * Creates a channel that sends AddPartitionsToTxn requests to one broker.
    *
-   * @param loop the client's event loop
+   * @param loop the event loop that owns {@code client}
    */
   public AddPartitionsToTxnChannel(InterBrokerClient client, Executor loop) {
     this.channel = new InterBrokerRequestBatcher<>(client, loop, new AddPartitionsProtocol());

@@ -64,7 +64,10 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
       return true;
     }
 
-    /** Completes an entry that was not sent, because the negotiated version is not supported. */
+    /**
+     * Completes a queued entry without sending it, because the other broker does not support a
+     * usable version of the API.
+     */
     default void completeUnsupported(E entry) {
       fail(entry);
     }
@@ -78,9 +81,9 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
   private boolean requestInFlight;
 
   /**
-   * Creates a channel.
+   * Creates a batcher for the requests to one broker.
    *
-   * @param loop the client's event loop
+   * @param loop the event loop that owns {@code client}
    */
   InterBrokerRequestBatcher(InterBrokerClient client, Executor loop, Protocol<K, E, R> protocol) {
     this.client = client;

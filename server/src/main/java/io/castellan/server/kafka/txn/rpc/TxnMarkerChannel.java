@@ -30,16 +30,19 @@ public final class TxnMarkerChannel {
 
   private final InterBrokerRequestBatcher<Long, PendingMarker, WriteTxnMarkers.Response> channel;
 
-  /** A transaction's marker for some of its partitions. */
+  /**
+   * A transaction marker that is waiting to be sent, with the partitions on this channel's broker
+   * that need it.
+   */
   private record PendingMarker(
       TxnMarkers markers,
       List<TopicPartition> partitions,
       BiConsumer<TopicPartition, TxnMarkerOutcome> callback) {}
 
   /**
-   * Creates a channel.
+   * Creates a channel that sends transaction markers to one broker.
    *
-   * @param loop the client's event loop
+   * @param loop the event loop that owns {@code client}
    */
   public TxnMarkerChannel(InterBrokerClient client, Executor loop) {
     this.channel = new InterBrokerRequestBatcher<>(client, loop, new MarkerProtocol());

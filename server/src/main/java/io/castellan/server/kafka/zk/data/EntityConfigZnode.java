@@ -25,7 +25,7 @@ public final class EntityConfigZnode {
 
   public static final String IPS = "/config/ips";
 
-  /** The name of the default entity of a type. */
+  /** The znode name that holds the default config for all entities of a type. */
   public static final String DEFAULT_ENTITY = "<default>";
 
   private EntityConfigZnode() {}

@@ -10,7 +10,7 @@ import java.util.List;
 final class ZnodeJsonWriter {
   private ZnodeJsonWriter() {}
 
-  /** Writes the fields of an object. */
+  /** Writes the fields of one JSON object. */
   @FunctionalInterface
   interface FieldWriter {
     void write(JsonGenerator json) throws IOException;

@@ -346,7 +346,7 @@ public final class KafkaClusterZnodeReader {
         });
   }
 
-  /** A partition whose state is to be read, and the map that receives it. */
+  /** A pending read of one partition's state znode, and the map in which to store the result. */
   private record StateRead(
       String topic, int partition, Map<Integer, TopicStateFromZk.VersionedState> states) {
     String path() {

@@ -157,9 +157,9 @@ public final class RetryingZkClient {
             }
             done.run();
           } else {
-            // The multi-read failed, so read these znodes one by one. Stop using multi-read only if
-            // the error is UNIMPLEMENTED: a ZooKeeper server before 3.6 then closes the connection
-            // on every attempt, which fails all other requests in flight.
+            // The multi-read failed, so read these znodes one by one. If the error is
+            // UNIMPLEMENTED, never use multi-read again. ZooKeeper before 3.6 closes the connection
+            // on every multi-read, which fails all other requests in flight.
             multiReadSupported &= results.error() != KeeperError.UNIMPLEMENTED;
             readIndividually(batch, pathOf, action, done);
           }

@@ -174,7 +174,7 @@ class ReplicaAlterLogDirsManagerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a", "b"})
-  void keepsLongerOfTwoDuplicateLogs(String name) throws Exception {
+  void keepsLongerLogWhenPartitionExistsInTwoLogDirs(String name) throws Exception {
     Path stale = root.resolve("stale");
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), SMALL_SEGMENTS)) {
       broker.becomeLeader(PARTITION, 1);
@@ -201,7 +201,8 @@ class ReplicaAlterLogDirsManagerTest {
   /** Simulates a power loss between the two renames that complete a move. */
   @ParameterizedTest
   @ValueSource(strings = {"a", "b"})
-  void ignoresTornTailWhenComparingDuplicateLogs(String name) throws Exception {
+  void partialLastBatchIsIgnoredWhenComparingDuplicateLogsOfPartition(String name)
+      throws Exception {
     createLogInBothDirectories();
     Path torn = root.resolve(name).resolve("one-0/00000000000000000000.log");
     byte[] batch = Files.readAllBytes(torn);

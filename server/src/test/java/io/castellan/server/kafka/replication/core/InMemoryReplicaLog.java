@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** An in-memory log of numeric records with leader epochs. */
+/**
+ * An in-memory replica log for tests. Each record is a number and the leader epoch in which it was
+ * appended.
+ */
 public final class InMemoryReplicaLog implements FollowerTruncationLogView {
   /** A record and the leader epoch in which it was appended. */
   public record Entry(int epoch, long value) {}

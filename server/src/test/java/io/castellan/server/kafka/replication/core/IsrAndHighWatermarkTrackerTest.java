@@ -52,7 +52,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void rejectedIsrChangeStaysPendingWhileEarlierUnansweredAttemptMayStillCommit() {
+  void isrChangeStaysPendingIfRetryIsRejectedButFirstAttemptMayCommit() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     tracker.onOutcomeUnknown(NOW);
@@ -65,7 +65,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void rejectedIsrChangeIsAbandonedOnlyAfterEarlierUnansweredAttemptExceedsMaxLagTime() {
+  void isrChangeWithUnknownOutcomeIsAbandonedOnlyAfterMaxLagTime() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     // The ISR change gets no response, for example because follower 2 was also the controller and
@@ -78,7 +78,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void followerThatNeverFetchedIsNotConsideredCaughtUpEvenAtClockTimeNearZero() {
+  void followerThatNeverFetchedIsNotCaughtUpWhenClockStartsNearZero() {
     IsrAndHighWatermarkTracker freshTracker =
         new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibility.ALLOW_ALL);
     freshTracker.becomeLeader(
@@ -103,7 +103,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void resetsFollowerStateAfterSkippedLeaderEpoch() {
+  void leaderResetsFollowerOffsetsWhenLeaderEpochIncreasesByMoreThanOne() {
     becomeLeader(6, 8, List.of(1, 2));
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     assertEquals(10, tracker.highWatermark(0, 10, 1, NOW));
@@ -139,11 +139,12 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   /**
-   * The leader skips an idle partition in the Fetch requests of a caught-up follower. Those
-   * requests must still count as fetches of the partition when the follower's lag time is computed.
+   * As an optimization, the leader does not read an idle partition when it serves a caught-up
+   * follower's Fetch. Such a Fetch must still count as a fetch of that partition when the
+   * follower's lag time is computed.
    */
   @Test
-  void followerWaitingOnIdlePartitionStaysInIsrAfterNextAppend() {
+  void caughtUpFollowerOfLongIdlePartitionStaysInIsrAfterNextAppend() {
     becomeLeader(6, 8, List.of(1, 2, 3));
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     tracker.onFetch(3, 10, 0, -1, 10, NOW);

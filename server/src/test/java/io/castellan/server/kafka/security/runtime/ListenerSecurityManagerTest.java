@@ -27,8 +27,8 @@ class ListenerSecurityManagerTest {
   private static final String KEYS = "listener.name.safe.ssl.keystore.location";
 
   /**
-   * Dynamic config changes are validated and written one at a time, but the broker may see two of
-   * them in a single read from ZooKeeper.
+   * Dynamic config changes are validated and written one at a time. The broker may still receive
+   * two changes at once, if both are written before it reads the znode.
    */
   @Test
   void appliesTwoSimultaneousListenerConfigChangesAndStillAppliesLaterOnes(@TempDir Path dir)

@@ -37,8 +37,8 @@ public final class ShareCoordinatorSimulator {
   private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
 
   /**
-   * The share partitions that have a state record in the log whose append was reported to the
-   * coordinator as failed.
+   * The share partitions for which an append was reported to the coordinator as failed, although
+   * its record did reach the log.
    */
   private final Set<SharePartitionKey> divergentKeys = new HashSet<>();
 
@@ -64,9 +64,9 @@ public final class ShareCoordinatorSimulator {
     this.injectedBug = injectedBug;
   }
 
-  /** An action on the share coordinator. */
+  /** A request or event that the simulator applies to the share coordinator. */
   public interface ShardAction {
-    /** Runs the action. */
+    /** Applies the request or event to the coordinator shard. */
     void run(ShareCoordinatorShard shard, long nowMs, CoordinatorEffects out);
   }
 

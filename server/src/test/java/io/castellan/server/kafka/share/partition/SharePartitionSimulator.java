@@ -47,7 +47,7 @@ final class SharePartitionSimulator {
   /** The offsets that a member has successfully accepted or rejected. */
   private final Set<Long> completed = new HashSet<>();
 
-  /** The delivery count of each offset. */
+  /** How many times the record at each offset has been delivered. */
   final Map<Long, Integer> deliveries = new HashMap<>();
 
   private record Holder(String memberId, long untilMs) {}
@@ -71,7 +71,10 @@ final class SharePartitionSimulator {
     this.coordinator = new ShareCoordinatorSimulator(random, Set.of(key), injectedBug);
   }
 
-  /** Returns the leader's share partition; null while its state is being read. */
+  /**
+   * Returns the share partition state held by the current leader, or null while the leader is
+   * reading it from the share coordinator.
+   */
   @Nullable SharePartition leader() {
     return leader;
   }
@@ -243,7 +246,7 @@ final class SharePartitionSimulator {
     return acquired;
   }
 
-  /** Acknowledges a range of records with a single type. */
+  /** Acknowledges a range of records, using the same acknowledge type for all of them. */
   void acknowledge(
       String memberId, long first, long last, byte type, Consumer<ErrorCode> callback) {
     SharePartition current = leader;

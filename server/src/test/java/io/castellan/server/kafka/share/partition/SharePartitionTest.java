@@ -191,7 +191,7 @@ class SharePartitionTest {
   }
 
   @Test
-  void rejectedRecordsAreDeadLetteredAndNewLeaderRepeatsUnfinishedWrite() {
+  void newLeaderRetriesUnfinishedDeadLetterWriteOfRejectedRecords() {
     deadLettersEnabled = true;
     SharePartition leader = newSharePartition(new PersistedSharePartitionState(1, 0, List.of()));
     List<ShareFetchBatchRange> log = List.of(new ShareFetchBatchRange(0, 9, false));

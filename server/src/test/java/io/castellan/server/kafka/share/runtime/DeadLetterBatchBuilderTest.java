@@ -48,7 +48,7 @@ class DeadLetterBatchBuilderTest {
   }
 
   @Test
-  void skipsOnlyRecordsBelowLogStartOffset(@TempDir Path directory) throws Exception {
+  void skipsSourceRecordsThatWereDeletedFromLog(@TempDir Path directory) throws Exception {
     try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory)) {
       HostedPartitionHandle partition = partitions.lead(0, 1);
       for (int i = 0; i < 3; i++) {

@@ -59,8 +59,9 @@ final class SimulatedTxnPartition {
       return TxnMarkerOutcome.COORDINATOR_FENCED;
     }
     if (marker.bumpsEpoch() && marker.epoch() == producer.epoch && !producer.open.isEmpty()) {
-      // KIP-1228: ignore this late duplicate marker. The open transaction's records already have
-      // the epoch that the marker bumped to, so they belong to the next transaction.
+      // KIP-1228: ignore this marker, which is a late duplicate from the previous transaction. The
+      // open transaction's records carry the marker's bumped epoch, so they were written after the
+      // original marker.
       return TxnMarkerOutcome.DONE;
     }
     producer.epoch = marker.epoch();

@@ -13,6 +13,9 @@ enum TxnCoordinatorSimulationBug {
   RESPOND_BEFORE_COMMIT,
   /** Injected bug: partitions accept markers from fenced coordinators. */
   IGNORE_COORDINATOR_EPOCH,
-  /** Injected bug: the coordinator adds only the last partition of a transaction. */
+  /**
+   * Injected bug: of a transaction's partitions, only the last one is registered with the
+   * coordinator.
+   */
   ADD_ONLY_LAST_PARTITION
 }

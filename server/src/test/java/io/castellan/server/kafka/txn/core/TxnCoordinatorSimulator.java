@@ -47,8 +47,8 @@ final class TxnCoordinatorSimulator {
   private final List<TxnMarkers> markers = new ArrayList<>();
 
   /**
-   * The transactional IDs that have a record in the log even though its append was reported as
-   * failed.
+   * The transactional IDs for which an append was reported as failed, although its record did reach
+   * the log.
    */
   private final Set<String> divergentIds = new HashSet<>();
 
@@ -106,7 +106,10 @@ final class TxnCoordinatorSimulator {
     }
   }
 
-  /** Checks that the group has exactly the offsets of the committed transactions. */
+  /**
+   * Checks that the consumer group's committed offsets are exactly those written by committed
+   * transactions.
+   */
   void checkOffsets() {
     while (!offsets.log.isIdle()) {
       offsets.acknowledge();
@@ -137,7 +140,7 @@ final class TxnCoordinatorSimulator {
     return Objects.requireNonNull(partitions.get(name));
   }
 
-  /** An action on the transaction coordinator. */
+  /** A request or event that the simulator applies to the transaction coordinator. */
   interface ShardAction {
     void run(TransactionCoordinatorShard shard, long nowMs, CoordinatorEffects out);
   }

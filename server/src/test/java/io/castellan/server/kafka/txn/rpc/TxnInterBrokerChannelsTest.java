@@ -94,7 +94,7 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void keepsSendingAfterApiVersionsExchangeFailsAndAfterRequestFails() throws Exception {
+  void addPartitionsToTxnChannelReconnectsAfterConnectionLossDuringApiVersions() throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> notNegotiated = submit(channel, true);
     try (Socket socket = accept()) {
@@ -111,7 +111,8 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void verificationIsSkippedAndAddFailsIfCoordinatorLacksAddPartitionsToTxnV4() throws Exception {
+  void coordinatorWithoutAddPartitionsToTxnV4SkipsVerificationAndRejectsAddingPartitions()
+      throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> verification = submit(channel, false);
     try (Socket socket = accept()) {
