@@ -365,7 +365,8 @@ public final class BenchmarkMain {
   }
 
   /**
-   * Measures Apache and Castellan alternately for several rounds and reports the maximum of each.
+   * Measures Apache and Castellan alternately for several rounds, and reports the highest value
+   * measured for each server.
    */
   private void compareMaximum(
       String description,

@@ -38,7 +38,9 @@ enum BenchmarkPhase {
   COLD,
   /** Runs ZooKeeper getData at a fixed rate, then at maximum rate. */
   GET,
-  /** Runs ZooKeeper create at a fixed rate, then at maximum rate. */
+  /**
+   * Measures ZooKeeper create requests, sent first at a fixed rate and then at the maximum rate.
+   */
   CREATE,
   /** Runs ZooKeeper setData at a fixed rate. */
   SET,
@@ -100,8 +102,8 @@ enum BenchmarkPhase {
 
   /**
    * Returns whether this benchmark phase runs on shared servers instead of starting its own. The
-   * phases that measure idle memory and ZooKeeper getData, create and setData share one set of
-   * Apache and Castellan servers.
+   * shared servers are used to measure idle memory and ZooKeeper's getData, create and setData
+   * operations.
    */
   boolean usesSharedServers() {
     return switch (this) {

@@ -19,7 +19,10 @@ record BenchmarkResult(
     RATIO_AT_MOST,
     /** The ratio Castellan / Apache must be at least the goal. */
     RATIO_AT_LEAST,
-    /** Castellan's value must not exceed the goal, regardless of Apache's value. */
+    /**
+     * The value measured for Castellan must not exceed the benchmark's target, regardless of the
+     * value measured for Apache.
+     */
     CASTELLAN_AT_MOST
   }
 

@@ -28,7 +28,10 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
   private static final Bytes ASSIGNMENT = Bytes.wrap(new byte[40]);
   private static final int TIMEOUT_MS = 300_000;
 
-  /** The last JoinGroup version that does not require a member id to be requested first. */
+  /**
+   * The last JoinGroup version in which a new member can join at once, without first receiving
+   * MEMBER_ID_REQUIRED.
+   */
   private static final int JOIN_VERSION = 3;
 
   private static final int SYNC_VERSION = 2;
@@ -50,8 +53,8 @@ final class ClassicGroupLoadGenerator implements AutoCloseable {
     Member first = members.get(0);
     Await.until(
         "the group coordinator to accept the first member", TIMEOUT, first::joinAsFirstMember);
-    // The group's first member rejoins last. The rebalance cannot complete without it, so all other
-    // members join the same generation.
+    // Let the other members join before the first member rejoins. The rebalance cannot complete
+    // without the first member, so all members end up in the same generation.
     for (Member otherMember : members.subList(1, count)) {
       otherMember.connection.write(otherMember.join());
     }

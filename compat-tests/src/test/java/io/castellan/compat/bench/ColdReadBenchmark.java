@@ -147,7 +147,7 @@ final class ColdReadBenchmark {
     }
   }
 
-  /** Runs all rounds and returns the results of those after the warm-up. */
+  /** Runs all benchmark rounds and returns their results, leaving out the warm-up. */
   private static List<RoundResult> measure(
       ZkAndBrokerProcesses servers,
       ApacheCliToolRunner tail,

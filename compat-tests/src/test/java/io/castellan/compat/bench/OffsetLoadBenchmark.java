@@ -29,9 +29,10 @@ final class OffsetLoadBenchmark {
   private static final List<String> CLEANER_DISABLED = List.of("log.cleaner.enable=false");
 
   /**
-   * The time to wait between the last commit and killing the broker. Castellan checkpoints its
-   * coordinator state a minute after that state has grown, and the wait lets it do so. This is
-   * realistic, because commits accumulate much more slowly in production than in this benchmark.
+   * The time to wait between the last offset commit and killing the broker. The wait lets Castellan
+   * checkpoint its group coordinator state, which it does a minute after that state has grown. A
+   * production broker would normally have such a checkpoint, because it accumulates commits much
+   * more slowly than this benchmark.
    */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
 
@@ -117,10 +118,11 @@ final class OffsetLoadBenchmark {
   }
 
   /**
-   * Returns the time from process start until every group can fetch a committed offset.
+   * Restarts the servers several times, and returns the shortest time in seconds from process start
+   * until every group can fetch a committed offset.
    *
-   * @param stopServers called after each measurement; it either kills the servers, or does nothing
-   *     so that they are shut down cleanly
+   * @param stopServers called after each measurement. To test a crash, it kills the servers. To
+   *     test a clean shutdown, it does nothing
    */
   private double restartSeconds(
       Path directory,

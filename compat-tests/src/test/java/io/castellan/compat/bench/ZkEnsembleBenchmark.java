@@ -41,8 +41,8 @@ final class ZkEnsembleBenchmark {
   private static final int ELECTIONS = 7;
 
   /**
-   * The zoo.cfg line that makes each server take about seven snapshots of the existing data during
-   * the timed writes.
+   * A zoo.cfg line that makes snapshots frequent, so that each server takes about seven while the
+   * benchmark measures writes.
    */
   private static final String FREQUENT_SNAPSHOTS = "snapCount=3000";
 

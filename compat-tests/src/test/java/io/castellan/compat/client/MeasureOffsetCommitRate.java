@@ -35,7 +35,10 @@ public final class MeasureOffsetCommitRate {
     System.out.println(Math.round(commitsPerGroup * groups * 1e9 / longestNanos));
   }
 
-  /** Returns the elapsed nanoseconds, excluding the first commit, which finds the coordinator. */
+  /**
+   * Commits an offset {@code count} times and returns the elapsed nanoseconds. An initial commit is
+   * not timed, because it includes finding the group coordinator.
+   */
   private static long commit(String bootstrap, String topic, String group, int count) {
     TopicPartition partition = new TopicPartition(topic, 0);
     try (KafkaConsumer<byte[], byte[]> consumer =

@@ -112,8 +112,7 @@ public final class PrintShareConsumerDeliveryCounts implements AutoCloseable {
       producer.flush();
       consumer.poll(POLL).forEach(found::add);
     }
-    // Consume and acknowledge the extra records that were produced before the first one was
-    // delivered.
+    // The loop above may have produced more than one record. Consume and acknowledge all of them.
     while (!found.isEmpty()) {
       found.forEach(consumer::acknowledge);
       commit(consumer);

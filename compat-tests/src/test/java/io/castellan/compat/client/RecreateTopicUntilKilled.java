@@ -98,8 +98,8 @@ public final class RecreateTopicUntilKilled {
   }
 
   /**
-   * Schedules the kill of the server process after a short random delay, if the current step is the
-   * one given on the command line.
+   * Counts a step of the workload. If it is the step number given on the command line, schedules a
+   * kill of the server process after a short random delay.
    */
   private void beginStep() {
     if (++steps == killAt) {

@@ -97,7 +97,7 @@ final class SchemaRegistryLeaderElector extends AbstractCoordinator {
 
   /**
    * Joins the group if necessary and sends heartbeats. Returns whether the group has elected this
-   * member as the registry's only writer.
+   * member as the schema registry's only writer.
    */
   boolean poll() {
     ensureActiveGroup();

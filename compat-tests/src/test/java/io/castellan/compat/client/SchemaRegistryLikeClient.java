@@ -75,8 +75,8 @@ public final class SchemaRegistryLikeClient {
     while (consumer.position(partition) <= offset) {
       read();
     }
-    // The value read back for the subject may be higher than the one just written, because another
-    // client may have been elected as writer and updated the subject since.
+    // The number read back for the schema subject may be higher than the one just written. Another
+    // client may have become the schema registry's writer and updated that subject in the meantime.
     if (registry.getOrDefault(subject, -1) < number) {
       throw new IllegalStateException(subject + " " + number + " is not in " + registry);
     }

@@ -25,7 +25,10 @@ public final class BlackholeProxy implements AutoCloseable {
   /** Observes the bytes that one connection sends to the target. */
   @FunctionalInterface
   interface TrafficListener {
-    /** Called with the next {@code count} bytes, at the start of {@code bytes}. */
+    /**
+     * Called with each chunk of data that passes through the proxy. The data is in the first {@code
+     * count} elements of {@code bytes}.
+     */
     void onBytes(byte[] bytes, int count);
   }
 

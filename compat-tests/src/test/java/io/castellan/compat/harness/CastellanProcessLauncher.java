@@ -108,7 +108,10 @@ public final class CastellanProcessLauncher {
         writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
   }
 
-  /** Writes zoo.cfg and server.properties, and returns the options that name them. */
+  /**
+   * Writes zoo.cfg and server.properties, and returns the command-line options that pass both files
+   * to Castellan.
+   */
   static List<String> writeConfigs(
       Path directory, int zooKeeperPort, int kafkaPort, List<String> lines) {
     Path cfg =

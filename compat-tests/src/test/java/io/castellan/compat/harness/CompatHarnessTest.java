@@ -76,8 +76,8 @@ class CompatHarnessTest {
           "--topic",
           "t");
 
-      // The console consumer prints its message count from a shutdown hook, or just before the exit
-      // that runs the hook.
+      // The console consumer prints its message count at exit, either from a shutdown hook or just
+      // before it calls exit.
       CliToolResult run =
           tools.run(
               ApacheCliTool.CONSOLE_CONSUMER,

@@ -110,9 +110,9 @@ class ApacheBrokersOnCastellanZkTest {
     try {
       pair.awaitRegistered(other);
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-      // The session expires no sooner than two thirds of its timeout after the pause, because the
-      // broker pings every third of the timeout. It may expire late, because ZooKeeper checks for
-      // expiry only once per tick.
+      // The broker pings at intervals of one third of the session timeout, so at least two thirds
+      // of the timeout remain when it is paused. The session may also expire late, because
+      // ZooKeeper checks for expiry only once per tick.
       assertTrue(
           elapsed.compareTo(TwoApacheBrokerTestCluster.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3))
               > 0,

@@ -14,7 +14,10 @@ final class ApiResponseTranscript {
 
   private final Map<String, List<VersionRange>> responses = new LinkedHashMap<>();
 
-  /** Records a response. Versions must be added in ascending order. */
+  /**
+   * Records the response to a scenario in one API version. For each scenario, the API versions must
+   * be added in ascending order.
+   */
   void add(String scenario, int version, String response) {
     List<VersionRange> ranges = responses.computeIfAbsent(scenario, key -> new ArrayList<>());
     int last = ranges.size() - 1;

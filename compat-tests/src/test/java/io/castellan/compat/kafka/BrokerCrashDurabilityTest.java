@@ -166,7 +166,7 @@ class BrokerCrashDurabilityTest {
     return line.substring(line.lastIndexOf(' ') + 1, line.lastIndexOf('-'));
   }
 
-  /** Returns the prefix of the round's record values. */
+  /** Returns the prefix shared by the values of all records produced in the given test round. */
   private static String valuePrefix(int round) {
     return "run-" + round + "-";
   }

@@ -28,7 +28,10 @@ final class ConsumerHeartbeatTranscriptClient {
     this.connection = connection;
   }
 
-  /** The fields of a heartbeat. A null or -1 field means unchanged. */
+  /**
+   * The fields of a ConsumerGroupHeartbeat request. A null or -1 field means that the value has not
+   * changed since the previous heartbeat.
+   */
   record Member(
       String group,
       String id,

@@ -88,7 +88,10 @@ final class ConsumerProcessLauncher implements AutoCloseable {
     return true;
   }
 
-  /** Returns the names of the processes that have been started and not yet awaited. */
+  /**
+   * Returns the names of the consumer processes that have been started and whose exit the test has
+   * not yet waited for.
+   */
   Set<String> names() {
     return Set.copyOf(running.keySet());
   }

@@ -69,8 +69,8 @@ class ControlPlaneListenerCompatTest {
     }
 
     /**
-     * Returns whether one broker sends its controller traffic to the other's control plane
-     * listener.
+     * Returns whether broker {@code from} sends controller traffic to the control plane listener of
+     * broker {@code to}.
      */
     boolean usesControlPlane(int from, int to) {
       return listenerSetups.get(from) == ListenerSetup.CONTROL_PLANE

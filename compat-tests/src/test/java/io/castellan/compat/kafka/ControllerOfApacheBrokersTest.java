@@ -62,8 +62,8 @@ class ControllerOfApacheBrokersTest {
       throws IOException {
     List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);
     if (!protocol.equals("3.4")) {
-      // set inter.broker.protocol.version only for the older protocols; with 3.4, Castellan must
-      // detect the version by itself
+      // Set inter.broker.protocol.version only for protocols older than 3.4. For 3.4 it stays
+      // unset, to test that Castellan detects the version by itself.
       brokerConfig.add("inter.broker.protocol.version=" + protocol);
     }
     int port = PortAllocator.free();
@@ -118,9 +118,9 @@ class ControllerOfApacheBrokersTest {
   }
 
   /**
-   * A broker in controlled shutdown keeps retrying while some of its partitions have no other
-   * replica to take over. Meanwhile it must reject writes to partitions that have already moved,
-   * because they would be lost.
+   * A broker keeps retrying its controlled shutdown while it leads partitions that no other replica
+   * can take over. Meanwhile it must reject writes to the partitions whose leadership has already
+   * moved, because those writes would be lost.
    */
   private static void assertStoppingBrokerRejectsWritesAfterHandoff(
       MixedApacheCastellanKafkaCluster cluster, ServerProcess broker1, ServerProcess broker2)
@@ -157,8 +157,8 @@ class ControllerOfApacheBrokersTest {
   /**
    * Asserts that the broker's high watermark checkpoint lists all of its partitions. An Apache
    * Kafka broker checkpoints only the partitions in the first LeaderAndIsr request that it
-   * receives, and resets the high watermarks of all others to 0. The controller must therefore not
-   * start with a LeaderAndIsr request that contains only a leaderless partition.
+   * receives, and resets the high watermarks of all others to 0. The controller's first
+   * LeaderAndIsr request to that broker must therefore not consist of just a leaderless partition.
    */
   private static void assertKeepsHighWatermarks(Path directory) {
     Path file = directory.resolve("logs").resolve("replication-offset-checkpoint");

@@ -34,8 +34,9 @@ class ExactlyOnceCrashTest {
   private static final int RECORDS = 3_000;
 
   /**
-   * A producer epoch that the test exceeds only if every transaction bumps the epoch (KIP-890). The
-   * test runs more transactions than this threshold, but restarts the producer fewer times.
+   * A threshold for the producer epoch. The test runs more transactions than this, but restarts the
+   * producer fewer times. The epoch therefore exceeds the threshold only if every transaction bumps
+   * it (KIP-890).
    */
   private static final int EPOCH_THRESHOLD = 50;
 

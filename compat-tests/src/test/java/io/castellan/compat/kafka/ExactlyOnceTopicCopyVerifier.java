@@ -48,7 +48,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
    * client runs at a time.
    */
   private record Client(ServerProcess process, Path journal) {
-    /** Returns the number of journal lines that start with the given text. */
+    /** Returns how many lines in the test client's progress file start with the given text. */
     long count(String prefix) {
       return lines().stream().filter(line -> line.startsWith(prefix)).count();
     }

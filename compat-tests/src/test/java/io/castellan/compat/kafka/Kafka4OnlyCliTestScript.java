@@ -217,8 +217,8 @@ final class Kafka4OnlyCliTestScript {
 
   /**
    * Updates transaction.version with kafka-features.sh. It is the only Kafka 4.4.0 feature that
-   * applies in ZooKeeper mode. Castellan's error messages follow Kafka 3.9.2, so they are compared
-   * in {@link ConfigsCliTestScript} instead.
+   * applies in ZooKeeper mode. The error messages are not compared here, because Castellan uses the
+   * wording of Kafka 3.9.2; {@link ConfigsCliTestScript} compares them.
    */
   private void updateFeatures() {
     String level = "transaction.version SupportedMinVersion: 0 SupportedMaxVersion: 2";

@@ -47,7 +47,10 @@ class KafkaDataDirCompatTest {
 
   private static final int RECORDS = 1_500;
 
-  /** Gives each partition several segments, and expires a killed broker's session quickly. */
+  /**
+   * Broker config with small segments, so that each partition has several, and a short ZooKeeper
+   * session timeout, so that a killed broker's session expires quickly.
+   */
   private static final List<String> BROKER_CONFIG =
       List.of("log.segment.bytes=50000", "zookeeper.session.timeout.ms=4000");
 

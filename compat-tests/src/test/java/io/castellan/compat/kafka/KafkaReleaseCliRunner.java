@@ -128,7 +128,10 @@ final class KafkaReleaseCliRunner {
         .strip();
   }
 
-  /** Returns the list of groups, or for 0.8 the offsets of the given group. */
+  /**
+   * Returns the consumer groups tool's list of groups. For Kafka 0.8, returns the offset checker's
+   * output for the given group instead.
+   */
   String groups(String group, String topic) {
     if (!release.isAtLeast(0, 9)) {
       return run(

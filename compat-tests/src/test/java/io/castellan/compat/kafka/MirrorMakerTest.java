@@ -94,9 +94,9 @@ class MirrorMakerTest {
   }
 
   /**
-   * Writes a second set of records to each cluster, twice as many as in the first set. Half of the
-   * values are new, so that their mirrored copies cannot be mistaken for duplicates of the first
-   * set.
+   * Writes a second set of records to each cluster, twice as many as in the first set. Half of
+   * these values did not occur in the first set, so the test can tell their mirrored copies from
+   * duplicates of that set.
    */
   private static void write(
       KafkaTestSetupClient testClient, Map<String, ZkAndBrokerProcesses> clusters) {

@@ -35,8 +35,8 @@ final class PartitionLogRequestTestCases {
   private static final int CONSUMER = -1;
 
   /**
-   * The partition of the {@link #LOG} topic that has several segments. The next constants are also
-   * partition numbers of that topic, each named after the state of its log.
+   * The number of the partition of the {@link #LOG} topic whose log has several segments. The
+   * following constants name other partitions of that topic after the state of their logs.
    */
   private static final int SEGMENTS = 0;
 

@@ -22,9 +22,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests transactions in a PrepareCommit or PrepareAbort state whose markers have not been written.
- * The broker that takes over the coordinator's directory must complete them as decided, from
- * Castellan to Apache Kafka and the other way round. It takes minutes, so the default build runs
- * only {@link TransactionStateTopicCompatTest}.
+ * A broker that starts on the failed coordinator's data directory must complete the commit or
+ * abort. The test switches from Castellan to Apache Kafka and the other way round. It takes
+ * minutes, so the default build runs only {@link TransactionStateTopicCompatTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")

@@ -70,8 +70,8 @@ class SchemaRegistryWorkloadTest {
       server.kill();
       server = startServer();
       awaitEntries(1);
-      // after its restart, client "a" is elected as the registry's writer again, because the member
-      // with the lowest name wins
+      // Restart client "a". It becomes the schema registry's only writer again, because the group
+      // elects the member whose name sorts first.
       startWriter("a", 2);
       awaitEntries(2);
       String groups =
@@ -101,9 +101,8 @@ class SchemaRegistryWorkloadTest {
   }
 
   /**
-   * Parses an entry of the form {@code subject number} and stores the number under its schema
-   * subject, unless the map already has a larger one. Numbers only increase, so the largest is the
-   * latest.
+   * Parses a schema registry entry of the form {@code subject number}, and keeps the highest number
+   * for each subject in the map. Numbers only increase, so the highest is the latest.
    */
   private static void mergeEntry(Map<String, Integer> latestBySubject, String entry) {
     String[] fields = entry.split(" ", 2);

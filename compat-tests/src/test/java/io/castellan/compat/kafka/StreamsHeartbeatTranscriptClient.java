@@ -26,7 +26,10 @@ final class StreamsHeartbeatTranscriptClient {
     this.connection = connection;
   }
 
-  /** The fields of a heartbeat. A null or -1 field means unchanged. */
+  /**
+   * The fields of a StreamsGroupHeartbeat request. A null or -1 field means that the value has not
+   * changed since the previous heartbeat.
+   */
   record Member(
       String group,
       String id,
@@ -69,7 +72,10 @@ final class StreamsHeartbeatTranscriptClient {
           shutdownApplication);
     }
 
-    /** Returns a heartbeat that reports the given active tasks, such as {@code 0_1}. */
+    /**
+     * Returns a StreamsGroupHeartbeat that reports the given active tasks. Each task is written as
+     * {@code subtopology_partition}, such as {@code 0_1}.
+     */
     Member owning(String... tasks) {
       TreeMap<String, List<Integer>> bySubtopology = new TreeMap<>();
       for (String task : tasks) {

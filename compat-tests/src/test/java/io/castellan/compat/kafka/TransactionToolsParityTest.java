@@ -45,7 +45,8 @@ class TransactionToolsParityTest {
             "transaction.state.log.num.partitions=1",
             "transaction.state.log.replication.factor=1",
             "transaction.state.log.min.isr=1",
-            // Keep open transactions from being aborted, however slow the tools are.
+            // Check for timed-out transactions only once an hour, so that the open transactions are
+            // not aborted even if the tools are slow.
             "transaction.abort.timed.out.transaction.cleanup.interval.ms=3600000");
     PAIRS.add(
         ZkAndBrokerProcesses.apache(
@@ -109,7 +110,7 @@ class TransactionToolsParityTest {
    * ApiVersions v4 and later (KAFKA-17011).
    */
   @Test
-  void kafka39FeaturesToolListsGroupShareStreamsAndTransactionVersionsOnlyOnCastellan() {
+  void featuresToolListsKafka4FeaturesOnCastellanButNotOnApacheKafka39() {
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_3_9_2)) {
       assertEquals(
           List.of(

@@ -151,8 +151,8 @@ class TransactionV2ParityTest {
     }
 
     /**
-     * Sends InitProducerId and records its error code. The returned producer epoch is not compared,
-     * because Castellan bumps the epoch once more than Apache Kafka does.
+     * Sends InitProducerId and records its error code. The returned producer epoch is not recorded,
+     * because Castellan performs one more epoch bump than Apache Kafka.
      */
     private void init(String label) throws IOException {
       InitProducerId.Response response;

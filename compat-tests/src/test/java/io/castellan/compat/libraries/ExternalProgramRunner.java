@@ -39,7 +39,10 @@ public final class ExternalProgramRunner {
     return installed;
   }
 
-  /** Returns the first of two programs that exits with status 0 for the given arguments. */
+  /**
+   * Tries two programs in turn with the given arguments, and returns the first one that exits with
+   * status 0, if any.
+   */
   public static Optional<String> firstThatRuns(String first, String second, String... arguments)
       throws Exception {
     for (String program : new String[] {first, second}) {

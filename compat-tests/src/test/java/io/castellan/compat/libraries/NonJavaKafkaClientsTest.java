@@ -186,8 +186,8 @@ class NonJavaKafkaClientsTest {
   }
 
   /**
-   * Runs a client program that produces and consumes records, and checks the records that both it
-   * and Apache Kafka's Java client read back.
+   * Runs a non-Java client program that produces records and consumes them again. Checks the
+   * records that the program reads back, and those that Apache Kafka's Java client reads.
    *
    * @param headers the expected headers of every record, as printed
    */

@@ -72,8 +72,8 @@ class ContainerAndTtlNodesCompatTest {
                         .error()
                     == NO_NODE);
       }
-      // Once this marker container is deleted, the server has run another full check for empty
-      // containers.
+      // Create and empty one more container, then wait for the server to delete it. That proves
+      // that the server has run another full check for empty containers.
       session.exchange(
           RawZkRequestFactory.create(19, "/marker", null, RawZkRequestFactory.OPEN, 4),
           RawZkRequestFactory.create("/marker/x", ""));
@@ -118,8 +118,8 @@ class ContainerAndTtlNodesCompatTest {
   }
 
   private static List<RawZkRequest> setupOperations() {
-    // Create each container or TTL node in the same multi as its child if the node must survive.
-    // The server's cleanup then never sees the node without children.
+    // If a container or TTL node must survive, create it in the same multi as its child. The
+    // server's cleanup then never sees the node without children.
     return List.of(
         RawZkRequestFactory.multi(
             container("/used"),

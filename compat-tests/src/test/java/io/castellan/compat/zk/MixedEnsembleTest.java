@@ -46,8 +46,8 @@ class MixedEnsembleTest {
   private static final int MARSHALLING_ERROR = -5;
 
   /**
-   * The maximum number of attempts to make a leader send a TRUNC. An attempt can fail to cause one,
-   * for example if an old session expires during it.
+   * The maximum number of times that the test tries to make a leader send a TRUNC. A try can fail,
+   * for example if an old session expires at the same time.
    */
   private static final int MAX_ROUNDS = 6;
 

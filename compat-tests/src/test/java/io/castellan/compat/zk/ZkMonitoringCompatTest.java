@@ -44,8 +44,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @SuppressWarnings("try")
 class ZkMonitoringCompatTest {
   /**
-   * The four-letter words to compare. They are read-only, except those that reset statistics. They
-   * are sent in this order so that Apache ZooKeeper and Castellan give the same output.
+   * The four-letter words whose output is compared. Only the last two change any state: they reset
+   * statistics. The order is chosen so that Apache ZooKeeper and Castellan give the same output.
    */
   private static final List<String> WORDS =
       List.of(

@@ -228,7 +228,10 @@ class ZkNullFieldsCompatTest {
     }
   }
 
-  /** Runs each case in a session of its own, and returns a line for each request. */
+  /**
+   * Runs each test case in a separate session, and returns one line per request that shows the
+   * request and the server's response.
+   */
   private static List<String> run(int port, List<List<RawZkRequest>> cases) {
     List<String> lines = new ArrayList<>();
     for (List<RawZkRequest> ops : cases) {

@@ -123,8 +123,8 @@ class ZkReconfigValidationCompatTest {
   }
 
   /**
-   * Formats a reconfig response for comparison. The ensemble config in it is decoded from Base64,
-   * which is used because the config has several lines. The server's own ports are masked.
+   * Formats a reconfig response for comparison. The response text holds the multi-line ensemble
+   * config in Base64, so this method decodes it. The server's own ports are masked.
    */
   private static String readable(RawZkResponse response) {
     String[] parts = response.text().split(" ", 2);

@@ -28,11 +28,11 @@ class ZkRequestEdgeCasesTest {
   private static final int UNIMPLEMENTED = -6;
 
   /**
-   * The opcodes that are left out of the comparison with Apache ZooKeeper: createSession,
-   * deleteContainer, auth and sasl. Apache ZooKeeper accepts createSession within an existing
-   * session. It either runs deleteContainer for any client or closes the connection, whereas
-   * Castellan sends an error. After a malformed auth request, it also closes the connection without
-   * an error response. The response to sasl depends on the server's config.
+   * The opcodes that are left out of the comparison with Apache ZooKeeper, each for its own reason.
+   * Apache ZooKeeper accepts createSession within an existing session. For deleteContainer, Apache
+   * ZooKeeper either runs it for any client or closes the connection, whereas Castellan sends an
+   * error. After a malformed auth request, Apache ZooKeeper closes the connection without an error
+   * response. The response to sasl depends on the server's config.
    */
   private static final Set<Integer> EXCLUDED_OPCODES = Set.of(-10, 20, 100, 102);
 
@@ -64,8 +64,9 @@ class ZkRequestEdgeCasesTest {
             try (RawZkSession session = RawZkSession.open(port)) {
               RawZkSession.ExchangeResult result = session.exchange(op);
               List<Integer> errors = result.responses().stream().map(RawZkResponse::error).toList();
-              // After an UNIMPLEMENTED error, wait for the connection to close, because Apache
-              // ZooKeeper may still respond to a ping before closing it.
+              // After an UNIMPLEMENTED error, wait explicitly for the server to close the
+              // connection. Apache ZooKeeper may first respond to the test's ping, so the
+              // connection can still appear open here.
               boolean closed =
                   result.closed() || (errors.contains(UNIMPLEMENTED) && session.awaitClose());
               lines.add(op + " " + errors + (closed ? " closed" : ""));

@@ -194,7 +194,9 @@ final class ZkRequestTestCases {
     return acls;
   }
 
-  /** Returns the cases for create, create2 or createContainer. */
+  /**
+   * Returns the requests to test for the given opcode, which is create, create2 or createContainer.
+   */
   static List<RawZkRequest> creates(int type) {
     List<RawZkRequest> ops = new ArrayList<>();
     for (String path : paths()) {
@@ -208,7 +210,7 @@ final class ZkRequestTestCases {
     return ops;
   }
 
-  /** Returns the create cases that are valid inside a multi. */
+  /** Returns the test cases for create requests that are also allowed inside a multi. */
   static List<RawZkRequest> creationsInMulti(int type) {
     List<RawZkRequest> ops = new ArrayList<>();
     for (String path : paths()) {

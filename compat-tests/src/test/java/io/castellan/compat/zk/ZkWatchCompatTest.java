@@ -61,8 +61,8 @@ class ZkWatchCompatTest {
   }
 
   /**
-   * A test scenario that changes the watched node or a node near it. It holds the setup requests
-   * and the requests that make the change.
+   * A test scenario that changes the watched znode or a related one, such as its child. It holds
+   * the setup requests and the requests that make the change.
    */
   private record Scenario(String name, List<RawZkRequest> before, List<RawZkRequest> ops) {}
 

@@ -269,8 +269,8 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   /**
    * Sends a ping when one is due, or closes the connection on a read timeout. If this timer fires
-   * late, the process was paused and a response may be waiting unread, so the timeout check is left
-   * to the next run.
+   * late, the process was paused and a response may be waiting unread. The read timeout is then not
+   * checked until the timer fires again.
    */
   private void tick() {
     long now = System.nanoTime();

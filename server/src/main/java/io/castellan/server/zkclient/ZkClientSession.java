@@ -69,7 +69,7 @@ final class ZkClientSession {
   private int lastXid;
 
   /**
-   * Whether closing has left no session on the server. This covers both this client's session and
+   * Whether closing the client has ended all of its sessions on the server: its own session, and
    * any session that a previous process left behind.
    */
   private boolean closedOnServer;

@@ -17,8 +17,8 @@ final class ZkClientWatchRegistry {
     /** A data watch, which getData sets. */
     DATA,
     /**
-     * A watch that exists sets. After a reconnect, it is restored as a data watch if the node
-     * existed when the watch was set.
+     * A watch set by an {@code exists} request. After a reconnect, it is restored as a data watch
+     * if the node existed when the watch was set.
      */
     EXISTS,
     /** A child watch, which getChildren sets. */

@@ -32,7 +32,7 @@ public final class EmbeddedApacheZooKeeper implements AutoCloseable {
     server.closeSession(sessionId);
   }
 
-  /** Expires every session except one. */
+  /** Expires every session except the given one. */
   public void expireAllExcept(long sessionId) {
     server.getSessionTracker().globalSessions().stream()
         .filter(id -> id != sessionId)

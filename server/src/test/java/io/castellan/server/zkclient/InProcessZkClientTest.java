@@ -29,7 +29,7 @@ class InProcessZkClientTest implements ZkSessionEventListener {
   @TempDir Path dir;
 
   @Test
-  void sendsQueuedRequestsOnceSessionExistsAndInFlightLimitAllows() throws Exception {
+  void completesAllRequestsWhenMoreAreQueuedThanInFlightLimit() throws Exception {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.toString(),

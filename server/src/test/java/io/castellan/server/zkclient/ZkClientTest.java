@@ -277,8 +277,9 @@ final class ZkClientTest {
   }
 
   /**
-   * A fake SASL login that fails a given number of times and then succeeds. The test server has no
-   * SASL, so an exchange succeeds only by reporting completion without contacting the server.
+   * A fake SASL login that fails a given number of times and then succeeds. The test server does
+   * not support SASL, so a successful login just reports that it is complete and sends nothing to
+   * the server.
    */
   private static final class ScriptedSaslLogin implements SaslClientLogin {
     final AtomicInteger remainingFailures = new AtomicInteger();

@@ -88,7 +88,7 @@ final class LearnerToLeaderConnector {
     return connectedAddress;
   }
 
-  /** Abandons the current attempt. */
+  /** Cancels the current attempt to connect to the leader. */
   void cancel() {
     generation++;
   }

@@ -58,8 +58,8 @@ final class QuorumAndElectionPortListeners {
    * @throws IOException if a port cannot be bound
    */
   void open(ServerLine localServer, int retries) throws IOException {
-    // Bind the election port first, because only that bind retries until this server's host name
-    // resolves.
+    // Bind the election port first. This server's host name may not resolve yet, and only the
+    // election port's bind is retried until it does.
     election.open(listenAddresses(localServer, Address::electionPort), retries);
     quorum.listenAt(listenAddresses(localServer, Address::quorumPort));
     quorum.listenForObserversAt(observerMasterAddresses(localServer));

@@ -114,7 +114,7 @@ final class SnapSyncChunkedInput implements ChunkedInput<ByteBuf> {
     return acl == Acl.OPEN || acl.equals(Acl.OPEN);
   }
 
-  /** Returns -1, because the snapshot is serialized while it is sent. */
+  /** Returns -1 for an unknown length, because the snapshot is serialized while it is sent. */
   @Override
   public long length() {
     return -1;

@@ -86,8 +86,8 @@ final class ZabConnection extends ByteToMessageDecoder {
   private volatile boolean upToDate;
 
   /**
-   * Whether part of a large message was received or sync data was written. Reset by the ensemble
-   * lane.
+   * Whether a transfer has made progress: part of a large message was received, or data for syncing
+   * a learner was written to the socket. The ensemble lane resets this flag.
    */
   private volatile boolean progressed;
 
@@ -383,7 +383,10 @@ final class ZabConnection extends ByteToMessageDecoder {
     add(new DiffSyncChunkedInput(reader, syncSource, channel, afterZxid, untilZxid));
   }
 
-  /** Marks the end of the learner's sync data. Called on the ensemble lane. */
+  /**
+   * Queues a marker that follows the last packet of the learner's sync. Called on the ensemble lane
+   * once NEWLEADER has been sent.
+   */
   void onNewLeaderSent() {
     add(END_OF_SYNC);
   }
@@ -439,7 +442,10 @@ final class ZabConnection extends ByteToMessageDecoder {
     }
   }
 
-  /** Lifts the packet size limit just before UPTODATE is sent. Called on the ensemble lane. */
+  /**
+   * Raises the size limit for the learner's packets, so that it can forward client requests. Called
+   * on the ensemble lane just before UPTODATE is sent.
+   */
   void onUpToDate() {
     upToDate = true;
   }

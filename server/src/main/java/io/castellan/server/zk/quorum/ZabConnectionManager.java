@@ -59,7 +59,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
     HOLDING,
     /** This server is the leader and accepts learner connections. */
     ACCEPTING,
-    /** Learners are disconnected because another server is the leader. */
+    /** Connections from learners are closed, because this server is not the leader. */
     REFUSING
   }
 
@@ -123,7 +123,10 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
         failed);
   }
 
-  /** Reports each connection on which a large transfer made progress since the last call. */
+  /**
+   * Calls {@code onProgress} for each connection that has sent or received part of a large
+   * transfer, such as a learner sync, since the last call.
+   */
   void reportProgress(LongConsumer onProgress) {
     if (leader != null && leader.takeProgress()) {
       onProgress.accept(ZabRole.LEADER_CONNECTION);

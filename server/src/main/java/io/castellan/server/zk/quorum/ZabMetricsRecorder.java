@@ -62,7 +62,10 @@ final class ZabMetricsRecorder {
     }
   }
 
-  /** Returns the name of the single recipient of a sync message. */
+  /**
+   * Returns the name of the learner that is being synced, for log messages. A sync message has only
+   * one recipient.
+   */
   private String name(List<Long> to) {
     return names.apply(to.get(0));
   }

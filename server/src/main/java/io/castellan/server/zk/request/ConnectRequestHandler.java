@@ -171,8 +171,8 @@ final class ConnectRequestHandler {
   }
 
   /**
-   * Returns the read-only flag for the response, or null if the request had none, because such a
-   * client does not expect one.
+   * Returns the read-only flag for the connect response. Returns null if the connect request had no
+   * such flag, because that client does not expect one in the response.
    */
   private @Nullable Boolean readOnlyFlag(@Nullable Boolean requested) {
     return requested == null ? null : (Boolean) ensemble.isReadOnly();

@@ -19,9 +19,9 @@ public final class IdleConnectionReaper {
   private static final Logger log = LoggerFactory.getLogger(IdleConnectionReaper.class);
 
   /**
-   * The number of ticks beyond the session timeout to wait before closing an idle connection. If
-   * the client is not active on another server, its session expires within this time, and the
-   * expiry closes the connection instead.
+   * How many ticks to wait after the session timeout before closing an idle connection. The wait
+   * gives the session time to expire, which closes the connection anyway. A session survives only
+   * if its client has moved to another server.
    */
   private static final int GRACE_TICKS = 2;
 
@@ -34,7 +34,9 @@ public final class IdleConnectionReaper {
     this.tickMs = tickMs;
   }
 
-  /** Schedules the next check in one tick. Call on the ensemble lane. */
+  /**
+   * Schedules the next check for idle connections, one tick from now. Call on the ensemble lane.
+   */
   public void start() {
     clients.ensemble().lane().schedule(tickMs, this::closeIdleConnections);
   }

@@ -56,7 +56,10 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   private @Nullable TrackedZkSession session;
   private boolean disconnected;
 
-  /** Set once a request has been dropped, after which no later request may be executed. */
+  /**
+   * Set once one of this connection's requests has been dropped. The connection's later requests
+   * must then not be executed.
+   */
   private boolean aborted;
 
   /** Set once the final response has been queued. The connection closes after sending it. */
@@ -74,8 +77,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     record InFlightWrite(ZkClientRequest request) implements PendingEntry {}
 
     /**
-     * A request that waits for the preceding pending request: a read, or any request that arrives
-     * while the session is being created.
+     * A request that is queued until the connection's previous request completes. It is either a
+     * read, or a request of any type that arrived while the session was being created.
      *
      * @param sessionClosing whether the session was already closing when the request arrived
      */
@@ -337,7 +340,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     ensemble.propose(write, new WriteCompletion(request, authIds));
   }
 
-  /** The callback for a proposed write. */
+  /** The callback that is notified when a proposed write has been applied or lost. */
   private final class WriteCompletion implements ZkWriteCallback {
     private final ZkClientRequest request;
     private final List<Id> authIds;
@@ -430,8 +433,9 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
 
   /**
    * Handles SESSION_MOVED by closing the connection without a response, as Apache ZooKeeper does
-   * (ZOOKEEPER-710). The client may still be using this connection, if a hung server processed an
-   * old connect request from it late. The client then reconnects, which moves the session back.
+   * (ZOOKEEPER-710). The client may still be using this connection: another server that was hung
+   * may have moved the session by processing the client's old connect request late. Closing makes
+   * the client reconnect, which moves the session back.
    */
   private void onSessionMoved(ZkClientRequest request) {
     log.info(
@@ -479,7 +483,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     try {
       return ((ZkReadRequestHandler<Object>) request.handler()).handle(request.body(), this);
     } catch (RuntimeException e) {
-      // A read does not change the tree, so the failure affects only this request.
+      // A read does not change the data tree, so an exception in its handler needs to fail only
+      // this request.
       log.error(
           "Failed to process a request; the client gets a marshalling error op={} session=0x{}"
               + " client={}",
@@ -572,7 +577,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
         }
       }
       pending.removeIf(PendingEntry.QueuedRead.class::isInstance);
-      // Finishing these reads may start requests that are waiting in the throttle.
+      // Marking the discarded reads as finished frees capacity in the request throttle, which may
+      // start other waiting requests.
       reads.forEach(read -> finish(read.request));
     }
   }

@@ -72,8 +72,8 @@ public final class SessionTracker {
   }
 
   /**
-   * Replaces all tracked sessions with the given ones, each with its full timeout and not closing.
-   * This undoes any session close that a previous leader started but did not commit.
+   * Replaces all tracked sessions with the given ones. Each gets its full timeout and is not marked
+   * as closing. This undoes any session close that a previous leader started but did not commit.
    *
    * @param timeoutsMs the session timeouts by session id
    */

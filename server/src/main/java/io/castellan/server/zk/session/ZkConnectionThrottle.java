@@ -12,7 +12,10 @@ import java.util.function.DoubleSupplier;
  * algorithm (Feng, Kandlur, Saha and Shin, 1999), which spreads a reconnect storm over time.
  */
 public final class ZkConnectionThrottle {
-  /** The kind of connect request, which determines its cost in tokens. */
+  /**
+   * The kind of connect request. It determines how many tokens the request takes from the
+   * connection throttle's token bucket.
+   */
   public enum ConnectType {
     /** Creates a global session. */
     NEW_GLOBAL_SESSION,

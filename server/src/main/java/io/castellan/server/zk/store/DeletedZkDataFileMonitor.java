@@ -75,9 +75,9 @@ public final class DeletedZkDataFileMonitor {
       checksSinceLoss = 0;
       return;
     }
-    // Request a snapshot to replace the deleted files. Keep requesting one with backoff while files
-    // are missing, because a snapshot can fail, or can lack transactions that were not yet
-    // committed.
+    // Request a snapshot to replace the deleted files, and repeat the request with backoff while
+    // files are still missing. One snapshot may not be enough: it can fail, and it omits
+    // transactions that were logged but not yet committed.
     checksSinceLoss++;
     if (Long.bitCount(checksSinceLoss) == 1
         || checksSinceLoss % MAX_CHECKS_BETWEEN_SNAPSHOTS == 0) {

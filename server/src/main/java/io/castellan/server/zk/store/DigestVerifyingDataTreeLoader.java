@@ -79,7 +79,9 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
     tree.loadLastZxid(zxid);
   }
 
-  /** Returns whether the snapshot had a last-zxid trailer. */
+  /**
+   * Returns whether the snapshot ended with the optional field that holds the last processed zxid.
+   */
   boolean lastZxidKnown() {
     return lastZxidKnown;
   }

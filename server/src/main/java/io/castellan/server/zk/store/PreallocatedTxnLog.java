@@ -38,7 +38,8 @@ final class PreallocatedTxnLog {
   private volatile long zeroedBytes;
 
   /**
-   * Whether a preallocation has been started and its file not yet taken. Owned by the txnlog lane.
+   * True from the start of a preallocation until the transaction log takes over the preallocated
+   * file. Owned by the txnlog lane.
    */
   private boolean requested;
 

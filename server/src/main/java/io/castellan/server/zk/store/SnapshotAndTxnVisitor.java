@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Receives a server's state as it is read from disk: a snapshot, then transactions.
  *
- * <p>If a snapshot turns out to be corrupt partway through, another {@link #beginLoad} follows and
- * discards it.
+ * <p>If a snapshot turns out to be corrupt partway through, {@link #beginLoad} is called again, and
+ * the visitor must discard what it has loaded so far.
  */
 public interface SnapshotAndTxnVisitor {
   /**
@@ -35,16 +35,17 @@ public interface SnapshotAndTxnVisitor {
   void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat);
 
   /**
-   * Receives the digest that the tree must have after replay reaches a zxid. Not every snapshot has
-   * one.
+   * Receives the tree digest stored in the snapshot. The tree must have this digest once log replay
+   * reaches {@code zxid}. Not every snapshot has a digest.
    *
-   * @param zxid the digest's zxid, which is at least the snapshot's
+   * @param zxid the zxid at which the digest was computed, which is not lower than the snapshot's
+   *     zxid
    */
   void loadDigest(long zxid, TxnDigest digest);
 
   /**
    * Receives the last processed zxid, which ZooKeeper 3.9 and later write at the end of a snapshot.
-   * It includes the transactions that started while the snapshot was being written.
+   * This zxid also covers the transactions that started while the snapshot was being written.
    */
   default void loadLastZxid(long zxid) {}
 

@@ -23,8 +23,8 @@ final class ThrottledFileOutput extends OutputStream {
   private static final int STEP_BYTES = 1 << 19;
 
   /**
-   * The minimum time for writing one chunk plus the pause after it. It limits the write rate while
-   * no caller is waiting for the file.
+   * The minimum time between the starts of two consecutive chunk writes. It limits the write rate
+   * while no caller is waiting for the file to be complete.
    */
   private static final long MIN_BACKGROUND_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 

@@ -69,20 +69,20 @@ public final class TxnLog implements ZkTxnLogWriter {
   private long zeroedUntil;
 
   /**
-   * The position at which the last entry ended when the open log file was last checked for
-   * truncation by another process. Before the first check, it is the position after the file's
-   * first write.
+   * The end position of the last log entry at the time of the previous check for truncation by
+   * another process. Until the first check, it is the position after the first write to the file.
    */
   private long checkedPosition;
 
   private boolean truncated;
 
   /**
-   * The page on which the first entry of the current fsync batch starts, or -1 if there is none.
+   * The page of the log file on which the first entry written since the last fsync starts, or -1 if
+   * there is no such entry.
    */
   private long batchPage = -1;
 
-  /** The number of entries in the current fsync batch. */
+  /** The number of entries appended since the last fsync. */
   private int batchCount;
 
   /**
@@ -102,7 +102,10 @@ public final class TxnLog implements ZkTxnLogWriter {
     this.metrics = metrics;
   }
 
-  /** Returns the tracker of the files that a restart needs, which this log keeps up to date. */
+  /**
+   * Returns the tracker that records which snapshot and log files a restart needs. This transaction
+   * log keeps the tracker up to date.
+   */
   ZkRecoveryFileTracker recoveryFiles() {
     return recoveryFiles;
   }
@@ -226,9 +229,10 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Appends the torn-write marker to a log entry that extends beyond the first disk page of its
-   * fsync batch. Pages can reach the disk in any order, and {@link TxnLogTornWriteDetector} needs
-   * the marker to recognize a partly written batch.
+   * Appends a marker for detecting torn writes to a log entry, if the entry needs one. The entries
+   * that one fsync covers form a batch, and an entry needs the marker if it extends beyond the
+   * batch's first disk page. Pages can reach the disk in any order, so {@link
+   * TxnLogTornWriteDetector} uses the marker to recognize a partly written batch.
    *
    * @param startPosition the entry's start position in the file
    * @param endPosition the position of the entry's end byte without the marker

@@ -68,8 +68,8 @@ public final class TxnLogDiffSyncSource {
   }
 
   /**
-   * Returns whether the logs after {@code zxid} are small enough for a DIFF sync. As in Apache
-   * ZooKeeper, the file in which reading starts does not count toward the limit.
+   * Returns whether the transaction logs after {@code zxid} are small enough for a DIFF sync. As in
+   * Apache ZooKeeper, the log file that contains {@code zxid} does not count toward the size limit.
    */
   private boolean isWithinSizeLimit(long zxid) {
     double limitBytes = sizeFactor * newestSnapshotBytes();
@@ -124,7 +124,7 @@ public final class TxnLogDiffSyncSource {
   }
 
   /**
-   * Opens the transactions between two zxids, both exclusive.
+   * Returns an iterator over the logged transactions between two zxids, both exclusive.
    *
    * @param afterZxid a zxid that passed {@link #canSyncFrom}
    * @param untilZxid a zxid that is in the log or soon will be

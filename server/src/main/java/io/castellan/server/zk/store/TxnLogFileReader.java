@@ -45,10 +45,10 @@ public final class TxnLogFileReader implements AutoCloseable {
   }
 
   /**
-   * Opens a log file.
+   * Opens a transaction log file.
    *
-   * @param newest whether this is the last log, in which any pages of the final batch may be
-   *     missing
+   * @param newest whether this is the newest log file. In that file, a crash may have lost any of
+   *     the disk pages written since the last fsync
    */
   TxnLogFileReader(ZkDataDirLayout.ZxidFile file, int maxLengthBytes, boolean newest) {
     this(file.path(), file.zxid(), maxLengthBytes, newest);
@@ -212,7 +212,10 @@ public final class TxnLogFileReader implements AutoCloseable {
     return null;
   }
 
-  /** Checks for non-zero data after the apparent end of the log. */
+  /**
+   * Returns a description of any non-zero data that follows the zeros at the apparent end of the
+   * log, or null if none is found.
+   */
   private @Nullable String junkAfterZeros() {
     long junk =
         scanner.firstNonZero(position, Math.min(file.size(), position + MAX_ZERO_SCAN_BYTES));
@@ -223,8 +226,8 @@ public final class TxnLogFileReader implements AutoCloseable {
 
   /**
    * Throws if a valid log entry follows the damaged one, because the log is then corrupt rather
-   * than cut short by a crash. Does not throw if the damage is a hole in a final batch that was
-   * never fsynced.
+   * than cut short by a crash. The exception is damage within the last writes to the newest log,
+   * whose fsync never completed; that does not throw.
    */
   private void failIfValidEntryFollows(long from) {
     long at = scanner.find(from, lastZxid);

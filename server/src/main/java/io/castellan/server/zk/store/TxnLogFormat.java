@@ -42,17 +42,21 @@ public final class TxnLogFormat {
   static final int SECTOR_BYTES = 512;
 
   /**
-   * The first byte of the three-byte marker that helps recovery detect a torn write. A log entry
-   * gets the marker if it extends beyond the first disk page of its fsync batch. The marker follows
-   * the entry's last field, and its other two bytes are the entry's index in the batch. Every
-   * Apache ZooKeeper release ignores the marker, because it is too short to be read as a field.
+   * The first byte of the three-byte marker that helps recovery detect a torn write. The log
+   * entries that one fsync covers form a batch, and an entry gets the marker if it extends beyond
+   * the batch's first disk page. The marker follows the entry's last field, and its other two bytes
+   * are the entry's index in the batch. Every Apache ZooKeeper release ignores the marker, because
+   * it is too short to be read as a field.
    */
   static final byte LATER_PAGE_MARKER = (byte) 0xf0;
 
   /** The size of the torn-write marker that starts with {@link #LATER_PAGE_MARKER}. */
   static final int MARKER_BYTES = 3;
 
-  /** The highest index within an fsync batch that a log entry's torn-write marker can hold. */
+  /**
+   * The largest entry index that fits in the two-byte field of the marker for detecting torn
+   * writes. The index counts the log entries appended since the previous fsync.
+   */
   static final int MAX_BATCH_INDEX = 0xffff;
 
   /** The position of the zxid within a serialized transaction. */

@@ -136,7 +136,10 @@ final class TxnLogReplayer {
     }
   }
 
-  /** Rewrites the file's existing bytes from its current position up to {@code until}. */
+  /**
+   * Reads the file's bytes from its current position up to {@code until} and writes them back
+   * unchanged, so that the next fsync writes them to disk again.
+   */
   private static void rewrite(AppendOnlyFile file, long until) {
     ByteBuffer chunk = ByteBuffer.allocateDirect(CHUNK_BYTES);
     while (file.position() < until) {

@@ -36,7 +36,8 @@ final class TxnLogTornWriteDetector {
   }
 
   /**
-   * Returns whether the damage lies within a batch that was never fsynced.
+   * Returns whether a damaged region of the transaction log is a torn write, meaning that it
+   * belongs to a group of appends whose fsync never completed.
    *
    * @param damagePosition the position of the first invalid entry
    * @param next the position of the first valid entry after it
@@ -57,7 +58,8 @@ final class TxnLogTornWriteDetector {
   }
 
   /**
-   * Returns whether an entry with a bad checksum lies within a batch that was never fsynced.
+   * Returns whether a log entry with a bad checksum is a torn write, meaning that it belongs to a
+   * group of appends whose fsync never completed.
    *
    * @param damagePosition the entry's position
    * @param length the value of its length field
@@ -77,8 +79,8 @@ final class TxnLogTornWriteDetector {
   }
 
   /**
-   * Returns whether the byte range contains a whole disk sector of zeros, or has only zeros from
-   * its start to the next sector boundary.
+   * Returns whether the byte range contains a whole disk sector of zeros. It also returns true if
+   * the range begins with zeros that extend to the next sector boundary.
    */
   private boolean hasZeroedSector(long from, long until) {
     long end = from - from % TxnLogFormat.SECTOR_BYTES + TxnLogFormat.SECTOR_BYTES;
@@ -101,8 +103,9 @@ final class TxnLogTornWriteDetector {
   }
 
   /**
-   * Returns whether the log entry has a torn-write marker, and that marker shows that the entry's
-   * fsync batch started at or before {@code zxid}.
+   * Returns whether the log entry was part of an fsync whose first transaction is at or before
+   * {@code zxid}. This is read from the entry's torn-write marker, so the result is false if the
+   * entry has no marker.
    */
   private boolean isInBatchOf(long zxid, long entryPosition, int length) {
     ByteBuf txnBytes = file.slice(entryPosition + TxnLogFormat.PREFIX_BYTES, length);
@@ -113,8 +116,9 @@ final class TxnLogTornWriteDetector {
     try {
       LoggedTxn.read(reader);
     } catch (JuteException e) {
-      // The entry cannot be decoded, perhaps because a newer release wrote it, so the torn-write
-      // marker after its last field cannot be located.
+      // The entry cannot be decoded, perhaps because a newer release wrote it. Without decoding,
+      // there is no way to tell whether its last field is followed by the marker that helps detect
+      // torn writes.
       return false;
     }
     int mark = length - TxnLogFormat.MARKER_BYTES;

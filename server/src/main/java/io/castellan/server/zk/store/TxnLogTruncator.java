@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes transactions that a new leader does not have. No log may be open, and the caller must
- * recover the tree afterwards.
+ * Truncates this server's transaction logs, to remove transactions that a new leader does not have.
+ * No log file may be open, and the caller must reload the data tree afterwards.
  */
 public final class TxnLogTruncator {
   private static final Logger log = LoggerFactory.getLogger(TxnLogTruncator.class);
@@ -63,7 +63,8 @@ public final class TxnLogTruncator {
   }
 
   /**
-   * Deletes the given snapshots, newest first, except the one just rewritten at {@code exceptZxid}.
+   * Deletes the given snapshots, newest first. The snapshot for {@code exceptZxid} is kept, because
+   * the caller has just written it.
    */
   static void deleteSnapshots(List<ZkDataDirLayout.ZxidFile> snapshots, long exceptZxid) {
     for (int i = snapshots.size() - 1; i >= 0; i--) {

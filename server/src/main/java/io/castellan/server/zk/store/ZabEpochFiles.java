@@ -65,9 +65,10 @@ public final class ZabEpochFiles {
   public record Epochs(long accepted, long current) {}
 
   /**
-   * Reads both epochs and rebuilds any missing, empty or zeroed file from the highest epoch that
-   * the other files prove. A 3.4 or standalone server may have left no such files, and a crash may
-   * have occurred between writing a history and its epoch.
+   * Reads acceptedEpoch and currentEpoch. A missing, empty or zeroed epoch file is rebuilt from the
+   * transaction log and the other epoch files. A ZooKeeper 3.4 or standalone server may have left
+   * no epoch files, and a crash may have occurred after logging the leader's transactions but
+   * before writing currentEpoch.
    *
    * @param lastZxid the last zxid in the log; -1 if the data is lost, in which case nothing is
    *     written
@@ -124,7 +125,8 @@ public final class ZabEpochFiles {
    */
   private long recoverInterruptedEpoch(long logEpoch, long currentEpoch, long acceptedEpoch) {
     if (Files.exists(updating)) {
-      // ZooKeeper 3.4 crashed between writing the snapshot and currentEpoch (ZOOKEEPER-1653)
+      // A ZooKeeper 3.4 server crashed after writing the new epoch's snapshot but before updating
+      // the currentEpoch file (ZOOKEEPER-1653).
       return logEpoch;
     }
     if (acceptedEpoch >= logEpoch) {

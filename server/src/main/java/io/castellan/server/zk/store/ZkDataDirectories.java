@@ -282,8 +282,9 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /**
-   * Writes a snapshot that is sent elsewhere for a restore. The snapshot ends with the last zxid
-   * even if digests are disabled, as in Apache ZooKeeper. Runs on the snapshot lane.
+   * Writes a snapshot that is exported so that a server can be restored from it. The snapshot ends
+   * with the last zxid even if digests are disabled, as in Apache ZooKeeper. Runs on the snapshot
+   * lane.
    */
   public Path writeSnapshotToSend(ZkSnapshotState image) {
     return write(image, snapshotConfig.forExport(), () -> true);

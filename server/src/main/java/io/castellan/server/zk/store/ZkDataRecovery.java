@@ -159,7 +159,10 @@ public final class ZkDataRecovery {
     }
   }
 
-  /** Returns whether the logs extend at least to the zxid of an unreadable snapshot. */
+  /**
+   * Returns whether the transaction logs reach at least the given zxid, which is the zxid of a
+   * snapshot that could not be read.
+   */
   private boolean logsReach(long zxid) {
     long lastZxid = 0;
     List<ZkDataDirLayout.ZxidFile> logs = layout.logs();

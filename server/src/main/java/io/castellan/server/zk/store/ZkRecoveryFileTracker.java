@@ -130,8 +130,8 @@ final class ZkRecoveryFileTracker {
   }
 
   /**
-   * Returns the highest zxid that was in a transaction log file found to be deleted. The remaining
-   * logs are complete only after this zxid.
+   * Returns the highest zxid that was lost because its transaction log file was deleted. The
+   * remaining logs are complete only after this zxid.
    */
   synchronized long lostThroughZxid() {
     return lostThroughZxid;

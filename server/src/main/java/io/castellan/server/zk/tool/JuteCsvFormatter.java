@@ -28,12 +28,12 @@ final class JuteCsvFormatter {
     return text.toString();
   }
 
-  /** Formats a list nested in a record. */
+  /** Formats a list that is a field of a Jute record, as {@code v{a,b}}. */
   static String vector(List<String> elements) {
     return "v{" + String.join(",", elements) + "}";
   }
 
-  /** Formats a nested record. */
+  /** Formats an ACL entry that is nested in a Jute record, enclosed in {@code s{}}. */
   static String structure(Acl acl) {
     return "s{" + fields(acl) + "}";
   }

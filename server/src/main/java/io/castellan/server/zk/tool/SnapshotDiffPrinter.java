@@ -110,7 +110,10 @@ final class SnapshotDiffPrinter {
     return layer.stream().filter(subtree -> subtree.path().startsWith(prefix)).toList();
   }
 
-  /** Merges and compares two lists that are sorted by path. */
+  /**
+   * Walks the znode lists of the two snapshots in step and prints their differences. Both lists
+   * must be sorted by path.
+   */
   private void compare(List<ZnodeSubtreeStats> leftSide, List<ZnodeSubtreeStats> rightSide) {
     int l = 0;
     int r = 0;

@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints the nodes of a snapshot in ncdu's JSON format, where a node with children is a list that
- * starts with the node itself.
+ * Prints the nodes of a snapshot in the JSON format of the ncdu disk usage viewer. In that format,
+ * a node with children is a list that starts with the node itself.
  *
- * <p>A snapshot is in depth-first order, so the nesting follows from the depth of each path and of
- * the next one.
+ * <p>A snapshot is in depth-first order, so comparing the depths of consecutive paths shows where
+ * each list starts and ends.
  */
 final class SnapshotJsonPrinter implements SnapshotZnodeVisitor {
   private static final int FIRST_INODE = 1001;

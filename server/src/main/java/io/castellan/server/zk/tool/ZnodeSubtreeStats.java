@@ -1,8 +1,8 @@
 package io.castellan.server.zk.tool;
 
 /**
- * A snapshot node with the totals of its subtree. The totals are final once the reader has left the
- * subtree.
+ * A znode from a snapshot, with the descendant count and data size of its subtree. Both totals are
+ * final once the whole subtree has been read.
  */
 final class ZnodeSubtreeStats {
   private final String path;

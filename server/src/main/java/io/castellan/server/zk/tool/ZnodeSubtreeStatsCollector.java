@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * the znodes that pass a filter.
  *
  * <p>A snapshot is in depth-first order, so a subtree is complete once a znode outside it is read.
- * If the filter then rejects the subtree's root, that znode is the last element of the result list,
- * because the filter has already rejected its descendants.
+ * The filter is applied to the subtree's root at that point. A rejected root is always the last
+ * element of the result list, because its descendants have already been rejected and removed.
  */
 final class ZnodeSubtreeStatsCollector implements SnapshotZnodeVisitor {
   private final String start;

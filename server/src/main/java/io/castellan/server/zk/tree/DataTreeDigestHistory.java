@@ -31,7 +31,7 @@ public final class DataTreeDigestHistory {
     entries.clear();
   }
 
-  /** Returns the entries, oldest first. */
+  /** Returns the recorded tree digests with their zxids, oldest first. */
   public Collection<Entry> entries() {
     return Collections.unmodifiableCollection(entries);
   }

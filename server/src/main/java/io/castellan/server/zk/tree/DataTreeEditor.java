@@ -19,7 +19,7 @@ public final class DataTreeEditor {
   private long recountedNodes;
   private final List<ZnodeChange> changes = new ArrayList<>(1);
 
-  /** Creates an editor that starts from the given image. */
+  /** Creates an editor that starts from the given immutable data tree. */
   public DataTreeEditor(ImmutableDataTree image) {
     this.image = image;
   }
@@ -45,7 +45,7 @@ public final class DataTreeEditor {
     return recountedNodes;
   }
 
-  /** Returns the resulting image and changes. */
+  /** Returns the edited data tree and the list of znode changes that were made. */
   public EditResult finish() {
     return new EditResult(image, changes);
   }
@@ -307,8 +307,8 @@ public final class DataTreeEditor {
   }
 
   /**
-   * Replaces the last znode on a path from the root by copying all of its ancestors, and returns
-   * the new root.
+   * Replaces a znode in the immutable tree and returns the new root. Every ancestor of that znode
+   * is copied, so the old tree is unchanged.
    */
   private static Znode copyPathToRoot(Znode[] ancestors, Znode newLast) {
     Znode node = newLast;

@@ -27,9 +27,9 @@ public final class DataTreeTxnApplier {
   private DataTreeTxnApplier() {}
 
   /**
-   * Applies a transaction through the given editor.
+   * Applies a transaction to the data tree through the given editor.
    *
-   * @param ephemerals the ephemeral znodes of the applied tree
+   * @param ephemerals the index of the ephemeral znodes in the committed tree
    */
   public static void apply(
       DataTreeEditor editor,

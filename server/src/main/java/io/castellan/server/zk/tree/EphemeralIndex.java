@@ -9,7 +9,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Indexes the ephemeral znodes of the applied tree by owning session. Owned by the ensemble lane.
+ * Indexes the ephemeral znodes of the committed data tree by owning session. Owned by the ensemble
+ * lane.
  */
 public final class EphemeralIndex {
   private final Map<Long, Set<String>> pathsBySession = new HashMap<>();

@@ -34,8 +34,8 @@ public final class ImmutableDataTree {
   public static final String CONFIG = "/zookeeper/config";
 
   /**
-   * Apache ZooKeeper sets the config znode's ACL with version -1, which is then stored as its
-   * aversion.
+   * The ACL version (aversion) of {@code /zookeeper/config}. It is -1 because Apache ZooKeeper
+   * passes version -1 when it sets this znode's ACL, and stores that value.
    */
   private static final int CONFIG_AVERSION = -1;
 
@@ -256,7 +256,7 @@ public final class ImmutableDataTree {
     return path.length() <= 1 ? "" : ROOT;
   }
 
-  /** A traversal's position among the children of one znode. */
+  /** A cursor that iterates over the children of one znode during a tree traversal. */
   private static final class ChildCursor {
     final String path;
     private final List<Znode> nodes;

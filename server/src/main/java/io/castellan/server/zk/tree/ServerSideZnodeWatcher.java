@@ -4,7 +4,8 @@ import io.castellan.zk.protocol.data.Acl;
 import java.util.List;
 
 /**
- * The server-side holder of watches, which is one client connection. Owned by the ensemble lane.
+ * A client connection in its role as the owner of watches on the server. Owned by the ensemble
+ * lane.
  */
 public interface ServerSideZnodeWatcher {
   /**

@@ -137,9 +137,9 @@ final class SnapshotDataTreeBuilder {
   }
 
   /**
-   * Walks up from the previously read znode to the parent of the given path, and builds each znode
-   * that it leaves, because those can get no more children. Returns false if the parent is not
-   * among the unfinished znodes.
+   * Finishes the previously read znode and its ancestors, up to but excluding the parent of the
+   * given path. In depth-first order, those znodes can get no more children. Returns false if the
+   * parent is not among the unfinished znodes.
    */
   private boolean closeUntilParent(String path, int nameStart) {
     int parent = open.size() - 1;

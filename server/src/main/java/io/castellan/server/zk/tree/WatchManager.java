@@ -26,7 +26,7 @@ public final class WatchManager {
   private int dataWatchCount;
   private int childWatchCount;
 
-  /** The number of recursive watches for each path length. */
+  /** Maps a path length to the number of recursive watches on paths of that length. */
   private final Map<Integer, Integer> recursiveByLength = new HashMap<>();
 
   private int watcherCount;
@@ -200,8 +200,8 @@ public final class WatchManager {
       for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
         int length = Math.max(slash, 1);
         if (!recursiveByLength.containsKey(length)) {
-          // Skip this ancestor, because no recursive watch has a path of its length. Looking up
-          // every ancestor would take time quadratic in the path's depth.
+          // Skip this ancestor, because no recursive watch is set on a path of the same length.
+          // Looking up every ancestor would take time quadratic in the path's depth.
           continue;
         }
         String ancestorPath = path.substring(0, length);

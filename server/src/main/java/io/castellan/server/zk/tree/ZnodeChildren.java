@@ -22,7 +22,10 @@ public final class ZnodeChildren {
   private static final int MASK = (1 << BITS) - 1;
   static final int HASH_BITS = 32;
 
-  /** Up to this many children are listed in the same order as in Apache ZooKeeper. */
+  /**
+   * The largest number of children for which a znode's child list has the same order as in Apache
+   * ZooKeeper.
+   */
   private static final int MAX_CHILDREN_IN_APACHE_ORDER = 96;
 
   private final int count;
@@ -227,7 +230,10 @@ public final class ZnodeChildren {
       return ZnodeNameHashCollisionTree.with((ZnodeNameHashCollisionTree) slot, node);
     }
 
-    /** Returns a copy without the given znode, whose name must be present. */
+    /**
+     * Returns a copy of this trie branch without the given znode. The branch must contain a znode
+     * with that name.
+     */
     Branch without(Znode toRemove, int hash, int shift) {
       int bit = 1 << (hash >>> shift & MASK);
       int index = index(bit);
@@ -249,7 +255,8 @@ public final class ZnodeChildren {
       }
       if (slot instanceof Branch subBranch) {
         Branch remaining = subBranch.without(toRemove, hash, shift);
-        // Collapse a branch with a single znode, so that equal sets have the same structure.
+        // Replace a trie branch that holds only one znode with that znode, so that equal sets of
+        // children always have the same trie structure.
         return remaining.slots.length == 1 && remaining.slots[0] instanceof Znode last
             ? last
             : remaining;

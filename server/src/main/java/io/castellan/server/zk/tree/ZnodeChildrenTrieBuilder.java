@@ -61,8 +61,8 @@ final class ZnodeChildrenTrieBuilder {
     int slotBegin = begin;
     int index = 0;
     for (int slot = 0; slot < SLOTS; slot++) {
-      // After the partitioning loop above, next[slot] is the end of that slot's range of znodes,
-      // relative to begin.
+      // The loop above sorted the znodes by trie slot. next[slot] now holds the index at which this
+      // slot's znodes end, relative to begin.
       int slotEnd = begin + next[slot];
       if (slotEnd > slotBegin) {
         slots[index++] =

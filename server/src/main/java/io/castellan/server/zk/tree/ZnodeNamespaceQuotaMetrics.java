@@ -67,12 +67,14 @@ public final class ZnodeNamespaceQuotaMetrics {
     return limits;
   }
 
-  /** Returns the znode count of each namespace. */
+  /** Returns the znode count under the quota of each namespace, which is a top-level znode. */
   public Map<String, Number> countUsed() {
     return used(ZnodeQuotaUsage::count);
   }
 
-  /** Returns the data size in bytes of each namespace. */
+  /**
+   * Returns the data size in bytes under the quota of each namespace, which is a top-level znode.
+   */
   public Map<String, Number> bytesUsed() {
     return used(ZnodeQuotaUsage::bytes);
   }

@@ -142,9 +142,10 @@ public final class ZnodeTree {
   }
 
   /**
-   * Installs the result of a transaction, which must have been computed from the current image.
+   * Makes the tree that results from a transaction the current data tree. The result must have been
+   * computed from the version of the tree that it replaces.
    *
-   * @return the changes that it made
+   * @return the changes that the transaction made
    */
   public List<ZnodeChange> commit(TxnHeader header, Txn txn, DataTreeEditor.EditResult result) {
     image = result.image();
@@ -187,7 +188,8 @@ public final class ZnodeTree {
   }
 
   /**
-   * Clears the state before a snapshot is loaded with {@link #loadSession} and {@link #loadNode}.
+   * Clears the tree's sessions and znode indexes, and prepares to load a snapshot through {@link
+   * #loadSession} and {@link #loadNode}.
    */
   public void beginLoad(long zxid) {
     loader = new SnapshotDataTreeBuilder(image.options(), this::indexLoaded);
@@ -209,7 +211,8 @@ public final class ZnodeTree {
   }
 
   /**
-   * Takes over the znodes and sessions of another tree, at the given zxid.
+   * Replaces this tree's znodes and sessions with those of another tree, and sets the last zxid to
+   * the given value.
    *
    * @param other must not be used afterwards
    */
@@ -223,7 +226,7 @@ public final class ZnodeTree {
     lastZxid = zxid;
   }
 
-  /** Replaces the state with a snapshot image from another server. */
+  /** Replaces this server's data tree and sessions with those in a snapshot from another server. */
   public void load(ZkSnapshotState snapshot) {
     beginLoad(snapshot.zxid());
     sessionTimeoutsMs = new HashMap<>(snapshot.sessions());

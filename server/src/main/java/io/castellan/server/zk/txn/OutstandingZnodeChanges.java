@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The changes that are prepared but not yet applied: the tree image that includes them, and the
- * ephemeral znodes that they create. Owned by the leader's ensemble lane.
+ * The changes that are prepared but not yet applied. It holds a version of the data tree that
+ * includes these changes, and the ephemeral znodes that they create. Owned by the leader's ensemble
+ * lane.
  */
 public final class OutstandingZnodeChanges {
   private final ZnodeTree applied;
@@ -39,8 +40,8 @@ public final class OutstandingZnodeChanges {
   }
 
   /**
-   * Returns the data tree without the outstanding changes. It supplies the shared ACL lists and the
-   * ephemeral znodes that already exist.
+   * Returns the committed data tree, without the changes that are prepared but not yet applied.
+   * Callers use it to share existing ACL lists and to look up existing ephemeral znodes.
    */
   ZnodeTree applied() {
     return applied;

@@ -10,8 +10,8 @@ import java.util.List;
 /**
  * The state of one request while its transaction is being prepared.
  *
- * @param editor the editor on the tree with all outstanding changes, including earlier operations
- *     of the same multi
+ * @param editor edits a data tree that includes all uncommitted changes, and also the earlier
+ *     operations of the same multi
  * @param timeMs the wall-clock time of the transaction
  */
 record ZkTxnPrepareContext(

@@ -42,8 +42,9 @@ public final class ZkTxnPreparer {
   private static final Logger log = LoggerFactory.getLogger(ZkTxnPreparer.class);
 
   /**
-   * Limits how many znodes one multi may traverse to compute the usage of the quotas that it
-   * creates. The limit is twice the number of znodes in the whole tree, plus this constant.
+   * Part of the limit on the work of a multi that creates quotas. To compute their initial usage,
+   * the multi may traverse at most twice the number of znodes in the whole tree, plus this
+   * constant.
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
@@ -103,9 +104,9 @@ public final class ZkTxnPreparer {
 
   /**
    * Prepares the transaction, turning an unexpected exception into a marshalling error as Apache
-   * ZooKeeper does. That is safe because preparing only builds a new immutable image. An exception
-   * in createSession or closeSession is rethrown, because the session table would no longer match
-   * the log.
+   * ZooKeeper does. That is safe, because preparing a transaction never modifies the current data
+   * tree. An exception in createSession or closeSession is rethrown, because the session table
+   * would no longer match the log.
    */
   private Txn prepareOrFail(ZkTxnPrepareContext context) {
     ZkWriteRequest request = context.request();
@@ -217,7 +218,8 @@ public final class ZkTxnPreparer {
       }
       if (txn instanceof ErrorTxn error) {
         if (error.err() == KeeperError.MARSHALLING_ERROR.code()) {
-          // a null string in an ACL fails the whole multi, not just this operation
+          // A marshalling error, such as a null string in an ACL, becomes the error of the whole
+          // multi request instead of a per-operation result.
           return error;
         }
         failedIndex = i;
@@ -248,9 +250,10 @@ public final class ZkTxnPreparer {
 
   private Txn closeSession(ZkTxnPrepareContext context) {
     List<String> paths = context.pending().ephemeralsOf(context.request().sessionId());
-    // Delete the session's ephemeral znodes while preparing the transaction. A closeSession
-    // transaction may not list their paths, and a lookup in the committed tree would miss
-    // ephemerals whose creation is not committed yet.
+    // Remove the session's ephemeral znodes from the leader's pending tree now. They cannot be
+    // looked up later from the transaction, which does not always list their paths. They cannot be
+    // taken from the committed tree either, which lacks the ephemerals whose creation is not
+    // committed yet.
     for (String path : paths) {
       context.editor().delete(path, context.zxid());
     }

@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks ACLs for the write request that is being prepared. All operations of a multi share one
- * cache of permission decisions, and one limit on the bytes produced by expanding {@code auth} ACL
- * entries into the client's identities. Owned by the leader's ensemble lane.
+ * cache of permission decisions. They also share one size limit for expanding ACL entries with the
+ * {@code auth} scheme into the client's identities. Owned by the leader's ensemble lane.
  */
 final class ZkWriteAclChecker {
   private static final Logger log = LoggerFactory.getLogger(ZkWriteAclChecker.class);

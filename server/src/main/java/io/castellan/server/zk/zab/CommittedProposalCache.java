@@ -59,12 +59,12 @@ public final class CommittedProposalCache {
     return txns.isEmpty();
   }
 
-  /** Returns the oldest retained zxid. The cache must not be empty. */
+  /** Returns the zxid of the oldest transaction in this cache. The cache must not be empty. */
   long firstZxid() {
     return txns.element().zxid();
   }
 
-  /** Returns the newest retained zxid. The cache must not be empty. */
+  /** Returns the zxid of the newest transaction in this cache. The cache must not be empty. */
   long lastZxid() {
     return txns.getLast().zxid();
   }
@@ -80,7 +80,7 @@ public final class CommittedProposalCache {
     return later;
   }
 
-  /** Returns the highest retained zxid below {@code zxid}, or -1 if there is none. */
+  /** Returns the highest zxid in this cache that is below {@code zxid}, or -1 if there is none. */
   long lastBefore(long zxid) {
     long last = -1;
     for (LoggedTxn txn : txns) {

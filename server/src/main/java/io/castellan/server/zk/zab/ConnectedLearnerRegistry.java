@@ -93,7 +93,10 @@ public final class ConnectedLearnerRegistry {
     return observers;
   }
 
-  /** Rebuilds the connection lists after a learner starts syncing or is removed. */
+  /**
+   * Rebuilds the lists of follower and observer connections that receive broadcasts. Called after a
+   * learner starts syncing or is removed.
+   */
   void onChanged() {
     followers = forwardingConnections(false);
     observers = forwardingConnections(true);

@@ -3,8 +3,8 @@ package io.castellan.server.zk.zab;
 /**
  * Detects that this server's data belongs to another ensemble, for example after a data directory
  * was swapped. The symptom is a leader whose epoch is lower than this server's currentEpoch. A
- * deposed leader that has not yet noticed shows the same symptom, so it must persist for longer
- * than such a leader can last. Owned by the ensemble lane.
+ * deposed leader causes the same symptom until it steps down, so the symptom counts only if it
+ * lasts longer than {@code initLimit} plus {@code syncLimit}. Owned by the ensemble lane.
  */
 public final class ForeignEpochDetector {
   private final long limitMs;

@@ -58,8 +58,8 @@ final class LeaderActivation {
   }
 
   /**
-   * Supplies what leader election knows about each voter: its currentEpoch (-1 if unknown) and
-   * whether it was recently LOOKING.
+   * Sets the functions that report what leader election knows about each voter: the voter's
+   * currentEpoch (-1 if unknown), and whether the voter was recently LOOKING.
    */
   void setElectionView(LongUnaryOperator epochs, ZabLeaderRole.LookingCheck recentlyLooking) {
     currentEpochs = epochs;
@@ -159,10 +159,10 @@ final class LeaderActivation {
   }
 
   /**
-   * Returns whether a server's data must come from another ensemble, because its currentEpoch is
-   * higher than the epoch of this established leader. That cannot happen within one ensemble: a
-   * quorum would have had to accept the higher epoch, but a quorum still follows this leader. Such
-   * a server would win the next election and replace all of this ensemble's data.
+   * Returns whether a connecting server's data must come from another ensemble. This is the case if
+   * the server's currentEpoch is higher than this leader's epoch while a quorum still follows this
+   * leader. Within one ensemble, a quorum would have had to accept that higher epoch. Such a server
+   * is dangerous, because it would win the next election and replace all of this ensemble's data.
    */
   private boolean hasForeignHistory(long serverId) {
     if (!isEstablished() || currentEpochs.applyAsLong(serverId) <= epoch()) {

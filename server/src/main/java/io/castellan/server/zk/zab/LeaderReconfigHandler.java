@@ -83,8 +83,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /**
-   * If the ensemble config still has version 0, proposes the same config with the first zxid of the
-   * new epoch as its version.
+   * Gives a version to an ensemble config that has never had one. If the config's version is 0,
+   * this method proposes the same config again, with the first zxid of the new epoch as its
+   * version.
    */
   void onEpoch(long epoch, List<ZabAction> actions) {
     if (quorumConfig.lastSeen().version() == 0) {

@@ -101,10 +101,11 @@ public final class LearnerReconfigHandler {
   }
 
   /**
-   * Activates the config sent with NEWLEADER once the leader is established.
+   * Activates the config that the leader sent with NEWLEADER. Called once that leader is
+   * established.
    *
-   * @param uncommitted the uncommitted proposals; if one of them proposes that config, it is not
-   *     activated yet
+   * @param uncommitted the uncommitted proposals; if one of them proposes that config, the config
+   *     is not activated yet
    * @return false if the new config requires this learner to leave its role
    */
   boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabAction> actions) {

@@ -104,7 +104,10 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
     return new LearnerSyncPlan(Kind.TRUNC, before, from);
   }
 
-  /** Returns a SNAP plan that also sends the committed transactions not yet applied to the tree. */
+  /**
+   * Returns a plan for a SNAP sync. The snapshot is followed by the committed transactions that the
+   * leader has not yet applied to its data tree.
+   */
   static LearnerSyncPlan snap(long treeZxid, CommittedProposalCache log) {
     return new LearnerSyncPlan(Kind.SNAP, treeZxid, log.from(treeZxid + 1));
   }

@@ -371,7 +371,7 @@ public final class LearnerSyncReceiver {
     if (!reconfigHandler.onEstablished(proposed, actions)) {
       return actions;
     }
-    // every Apache ZooKeeper release acknowledges NEWLEADER a second time after UPTODATE
+    // Acknowledge NEWLEADER a second time after UPTODATE, as every Apache ZooKeeper release does.
     actions.add(ackNewLeader());
     actions.add(new ZabAction.StartServing(epoch, ZabAction.StartServing.KEEP_ZXID));
     if (reconfig != null) {

@@ -24,7 +24,10 @@ public record PeerEpochAndZxidState(
         || (otherCurrentEpoch == currentEpoch && otherLastZxid > lastZxid);
   }
 
-  /** Describes a learner that is ahead of this server, as the reason for dropping it. */
+  /**
+   * Returns the logged reason for disconnecting a learner whose epoch or zxid is ahead of this
+   * leader's.
+   */
   String describeLearnerAhead(ZabMessage.AckEpoch ackEpoch) {
     return " is ahead of the leader, with currentEpoch "
         + ackEpoch.currentEpoch()

@@ -46,7 +46,11 @@ final class QuorumLivenessCheck {
     return null;
   }
 
-  /** Called on every heartbeat. Checks the quorum on every second call, which is once per tick. */
+  /**
+   * Makes the leader step down if it has not heard from a quorum within {@code syncLimit}. This
+   * method is called on every heartbeat, but checks only on every second call, which is once per
+   * tick.
+   */
   void check(long nowMs, List<ZabAction> actions) {
     checkThisHeartbeat = !checkThisHeartbeat;
     if (checkThisHeartbeat) {

@@ -19,7 +19,10 @@ public record QuorumTimeouts(int tickMs, int initLimit, int syncLimit) {
     return (long) tickMs * syncLimit;
   }
 
-  /** Returns the interval between calls to {@link ZabRole#onTick}, which is half a tick. */
+  /**
+   * Returns the heartbeat interval, which is half of {@code tickTime}. {@link ZabRole#onTick} is
+   * called at this interval.
+   */
   public long heartbeatMs() {
     return Math.max(1, tickMs / 2);
   }

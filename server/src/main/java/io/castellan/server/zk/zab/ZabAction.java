@@ -31,7 +31,10 @@ public sealed interface ZabAction {
    */
   record Commit(List<PreparedZkTxn> txns) implements ZabAction {}
 
-  /** Applies a transaction from the leader, after which its client may get a response. */
+  /**
+   * Applies a transaction received from the leader. After that, the client that requested the write
+   * may receive its response.
+   */
   record Apply(LoggedTxn txn) implements ZabAction {}
 
   /** Fsyncs the transaction log. Later actions wait until the fsync completes. */

@@ -126,8 +126,8 @@ final class ZabBroadcastPhase {
   /** Handles a voter's ACK of all proposals up to {@code zxid}. */
   void onAck(long serverId, long zxid, long nowMs, List<ZabAction> actions) {
     if (reconfigHandler.hasResigned()) {
-      // this leader has handed over after a reconfig, so its successor commits the remaining
-      // proposals
+      // A reconfig has designated a new leader, so ignore the ACK. The new leader commits the
+      // remaining proposals.
       return;
     }
     List<PreparedZkTxn> committed = proposals.onAck(serverId, zxid);

@@ -35,9 +35,9 @@ public final class ZabFollowerRole implements ZabRole {
   private long lastZxid;
 
   /**
-   * Creates the role.
+   * Creates the follower role.
    *
-   * @param sync a sync that has not begun
+   * @param sync receives the leader's history; it must not have been started yet
    * @param sessionSource supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
@@ -130,7 +130,8 @@ public final class ZabFollowerRole implements ZabRole {
       return List.of(new ZabAction.Log(txn));
     }
     List<ZabAction> actions = new ArrayList<>();
-    // the config is persisted before the proposal is logged and acknowledged
+    // For a reconfig proposal, persist the new config before logging and acknowledging the
+    // proposal.
     reconfigHandler.onProposal(txn, actions);
     actions.add(new ZabAction.Log(txn));
     return actions;

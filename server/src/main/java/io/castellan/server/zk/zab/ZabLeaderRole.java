@@ -84,7 +84,8 @@ public final class ZabLeaderRole implements ZabRole {
   }
 
   /**
-   * Supplies the election data against which connecting learners are checked.
+   * Sets the functions that report what leader election knows about other servers. The leader uses
+   * them to validate connecting learners.
    *
    * @param epochs maps a server ID to the currentEpoch it reported in an election, or -1 if unknown
    * @param lookingCheck reports whether a server was recently LOOKING

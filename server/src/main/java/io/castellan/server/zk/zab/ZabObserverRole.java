@@ -17,9 +17,9 @@ public final class ZabObserverRole implements ZabRole {
   private long lastZxid;
 
   /**
-   * Creates the role.
+   * Creates the observer role.
    *
-   * @param sync a sync that has not begun
+   * @param sync receives the leader's history; it must not have been started yet
    * @param sessionSource supplies the local sessions to report in ping responses
    * @param nowMs the monotonic clock
    */
@@ -35,8 +35,9 @@ public final class ZabObserverRole implements ZabRole {
   }
 
   /**
-   * Persists only snapshots ({@code syncEnabled=false}), at the cost of a longer sync after a
-   * restart. Must be called before the role starts.
+   * Disables this observer's transaction log, so that it persists only snapshots ({@code
+   * syncEnabled=false}). Syncing with the leader then takes longer after a restart. Must be called
+   * before the role starts.
    */
   public void disableTxnLog() {
     txnLogEnabled = false;

@@ -17,7 +17,10 @@ class DeadlineTimerTest {
     deadlineMs = Long.MAX_VALUE;
   }
 
-  /** Models an election in which every vote from a flooding peer postpones the deadline. */
+  /**
+   * Models a leader election in which a peer sends a flood of votes, each of which postpones the
+   * election timer's deadline.
+   */
   @Test
   void usesOneTimerForRepeatedlyPostponedDeadline() {
     for (int i = 0; i < 1000; i++) {

@@ -78,14 +78,14 @@ class ZabConnectionTest {
    * needs to forward.
    */
   @Test
-  void disconnectsLearnerThatSendsLargeRequestBeforeUpToDate() {
+  void disconnectsLearnerThatSendsLargeRequestBeforeItHasSynced() {
     sendFollowerInfo();
     channel.writeInbound(request(MAX_BYTES / 2));
     assertFalse(channel.isOpen());
   }
 
   @Test
-  void reportsProgressOfLargeTransferInBothDirections() {
+  void sendingOrReceivingLargeMessageCountsAsConnectionProgress() {
     sendFollowerInfo();
     assertFalse(connection.takeProgress());
     connection.send(Unpooled.buffer().writeZero(MAX_BYTES));

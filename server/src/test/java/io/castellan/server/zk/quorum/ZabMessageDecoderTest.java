@@ -20,7 +20,7 @@ class ZabMessageDecoderTest {
 
   /** An observer master forwards a request that it cannot decode and lets the leader reject it. */
   @Test
-  void malformedClientRequestFromLearnerIsReencodedUnchanged() {
+  void malformedClientRequestCanBeForwardedWithItsBytesUnchanged() {
     ByteBuf data = Unpooled.buffer();
     data.writeLong(1).writeInt(2).writeInt(OpCode.CREATE.code());
     // Write a null path, then a data length of 100 with no data after it.

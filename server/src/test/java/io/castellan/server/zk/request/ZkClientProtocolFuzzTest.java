@@ -66,8 +66,8 @@ class ZkClientProtocolFuzzTest implements FuzzTarget {
   private static final ZkRequestHandlerRegistry REQUESTS = new ZkRequestHandlerRegistry();
 
   /**
-   * The Jute decoders to fuzz in addition to those of the request handlers. Most of them decode
-   * responses for the broker's ZooKeeper client.
+   * The Jute decoders to fuzz besides those for ordinary requests. Most of them decode the
+   * responses that the broker's ZooKeeper client receives.
    */
   private static final List<Consumer<JuteReader>> OTHER_DECODERS =
       List.of(

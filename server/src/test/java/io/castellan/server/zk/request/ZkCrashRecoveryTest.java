@@ -120,8 +120,8 @@ class ZkCrashRecoveryTest {
   }
 
   /**
-   * Returns the number of creates before the given round. Rounds alternate between few and many
-   * creates.
+   * Returns the total number of znodes that the workload creates before the given round. Even
+   * rounds create 2 znodes, and odd rounds create 28.
    */
   private static int createsBeforeRound(int round) {
     return round / 2 * 30 + round % 2 * 2;

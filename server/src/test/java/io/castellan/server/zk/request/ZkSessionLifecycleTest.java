@@ -58,7 +58,7 @@ class ZkSessionLifecycleTest {
     var active = openSession();
     var idle = openSession();
     server.clock.advanceMs(TimeUnit.HOURS.toMillis(3));
-    // The server resumes from the pause before it has read any client's ping.
+    // Let the server run after its pause, before any client has sent a ping.
     server.runUntilIdle();
     assertFalse(active.closed);
     active.ping();
@@ -107,7 +107,7 @@ class ZkSessionLifecycleTest {
   }
 
   @Test
-  void wrongPasswordDoesNotDisconnectSessionOwner() {
+  void connectWithWrongSessionPasswordLeavesExistingConnectionOpen() {
     var owner = openSession();
     byte[] wrong = owner.session().password().clone();
     wrong[3]++;
@@ -213,7 +213,7 @@ class ZkSessionLifecycleTest {
   }
 
   @Test
-  void requestsPipelinedAfterConnectRunOnceSessionExists() {
+  void requestsPipelinedBehindConnectRequestSucceedAfterSessionIsCreated() {
     var eager = server.connect();
     eager.open(TIMEOUT_MS);
     eager.send(1, OpCode.CREATE, new Create.Request("/eager", null, Acl.OPEN, EPHEMERAL)::write);

@@ -39,7 +39,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void newSessionCanCostMoreTokensThanReconnect() {
+  void newSessionConsumesMoreTokensThanReconnectWhenConfiguredWithHigherWeight() {
     ZkConnectionThrottle throttle = connectionThrottle(5, -1, 0, 3, 2);
     assertTrue(throttle.tryAdmit(NEW_GLOBAL_SESSION, 0));
     assertFalse(throttle.tryAdmit(NEW_GLOBAL_SESSION, 0));
@@ -148,7 +148,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void requestsAfterDroppedRequestAreNotExecuted() {
+  void droppingStaleRequestAlsoDropsLaterRequestsOnSameConnection() {
     DeterministicZkServer server =
         serverWithRequestThrottle(new ZooThrottle.Requests(1, true, false, true, 0));
     var busy = server.connect().open(40_000);
@@ -192,8 +192,9 @@ class ZkThrottlingTest {
     write(other, 1);
     leaving.send(1, OpCode.CREATE, new Create.Request("/e", null, Acl.OPEN, 1)::write);
     leaving.send(2, OpCode.CLOSE_SESSION, nothing -> {});
-    // When the other client's write completes, the request throttle has room for closeSession and
-    // dispatches it before this client's create has been applied.
+    // The throttle allows two requests in flight, so closeSession is queued. It is dispatched when
+    // the other client's write completes, which is before the closing client's create has been
+    // applied.
     server.runUntilIdle();
     assertTrue(leaving.closed);
     assertNull(server.ensemble.tree().image().find("/e"));

@@ -39,7 +39,7 @@ class ZkSessionTrackingTest {
   }
 
   @Test
-  void touchOnlyMovesDeadlineForward() {
+  void touchingSessionNeverMakesItExpireEarlier() {
     SessionTracker tracker = new SessionTracker(TICK_MS);
     TrackedZkSession session = tracker.add(7, 5000, 0);
     tracker.touch(session, 4000);

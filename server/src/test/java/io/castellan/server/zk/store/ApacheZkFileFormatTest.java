@@ -69,8 +69,8 @@ class ApacheZkFileFormatTest {
         new TxnLog(
             layout, ZkTxnLogConfig.DEFAULT, System::nanoTime, new ZooKeeperMetrics().txnLog())) {
       txns.forEach(log::append);
-      // All transactions of this fsync fit on one page, so Castellan adds no torn-write markers and
-      // the two files can be identical.
+      // These transactions fit on one disk page, so Castellan adds no markers for detecting torn
+      // writes. Its log can therefore be identical to Apache ZooKeeper's.
       log.fsync();
     }
     assertEquals(-1, Files.mismatch(apache.resolve("log.1"), layout.log(1)));
@@ -104,7 +104,7 @@ class ApacheZkFileFormatTest {
   }
 
   @Test
-  void rewritesApacheSnapshotByteForByte() throws Exception {
+  void loadingAndRewritingApacheSnapshotGivesIdenticalBytes() throws Exception {
     DataTree tree = apacheTree();
     Map<Long, Integer> sessions = new HashMap<>(Map.of(5L, 30_000));
     Path apache = Files.createDirectories(directory.resolve("apache")).resolve("snapshot.9");

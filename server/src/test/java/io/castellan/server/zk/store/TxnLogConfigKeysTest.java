@@ -38,7 +38,7 @@ class TxnLogConfigKeysTest {
   }
 
   @Test
-  void rollsLogAtFirstFsyncBeyondSizeLimit() {
+  void rollsLogAtFirstFsyncAfterFileExceedsSizeLimit() {
     write(30, Map.of("txnLogSizeLimitInKb", "1", "preAllocSize", "0"));
     List<ZkDataDirLayout.ZxidFile> logs = ZkDataDirLayout.of(directory, directory).logs();
     assertTrue(logs.size() >= 3, logs.toString());

@@ -36,8 +36,8 @@ class TxnLogDiffSyncSourceTest {
   }
 
   /**
-   * Log entries beyond the first page of an fsync batch carry a marker for detecting torn writes.
-   * That marker must not be sent to the learner.
+   * Some log entries end with an extra marker that helps recovery detect torn writes. That marker
+   * must not be sent to the learner.
    */
   @Test
   void readsRequestedZxidRangeAcrossLogFilesAndEpochs() {
@@ -78,7 +78,7 @@ class TxnLogDiffSyncSourceTest {
   }
 
   @Test
-  void rejectsSyncFromLogWhenLogsExceedConfiguredFractionOfSnapshotSize() throws IOException {
+  void refusesDiffSyncWhenTxnLogsToReadExceedSnapshotSizeFactor() throws IOException {
     TxnLogFixtures.write(layout, 1, 100);
     TxnLogFixtures.write(layout, 101, 200);
     Files.write(layout.snapshot(100, ZkSnapshotCompression.NONE), new byte[1000]);

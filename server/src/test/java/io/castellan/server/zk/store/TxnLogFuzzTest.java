@@ -67,9 +67,9 @@ class TxnLogFuzzTest implements FuzzTarget {
       if (length < 0 || length > log.capacity() - at - TxnLogFormat.OVERHEAD_BYTES) {
         return;
       }
-      // Recompute the checksum only if the upper 4 bytes of its 8-byte field are 0, as they are for
-      // any Adler-32. A fuzzer mutation of those bytes is left in place, so that bad checksums are
-      // tested too.
+      // Repair the entry's checksum so that the fuzzed entry gets past validation. Skip the repair
+      // if the fuzzer changed the upper 4 bytes of the 8-byte checksum field, which are always 0
+      // for an Adler-32. That way bad checksums are tested too.
       if (length > 0 && log.getInt(at) == 0) {
         log.setLong(at, TxnLogFormat.checksum(log.slice(at + TxnLogFormat.PREFIX_BYTES, length)));
       }

@@ -67,7 +67,7 @@ class ZabEpochFilesTest {
   }
 
   @Test
-  void raisesCurrentEpochToEpochOfLastZxidIfNotAboveAcceptedEpoch() throws IOException {
+  void recoveryRaisesCurrentEpochToEpochOfLastZxid() throws IOException {
     write("currentEpoch", "5");
     write("acceptedEpoch", "9");
     assertEquals(
@@ -95,7 +95,7 @@ class ZabEpochFilesTest {
   }
 
   @Test
-  void rebuildsEmptyAndZeroedFiles() throws IOException {
+  void recoveryRebuildsEpochFilesThatAreEmptyOrZeroFilled() throws IOException {
     for (String damage : List.of("", "\0")) {
       write("currentEpoch", damage);
       write("acceptedEpoch", "9");

@@ -40,8 +40,8 @@ class ZkStorePowerLossTest {
   @TempDir Path scratch;
 
   /**
-   * Maps each position in the simulated disk's journal of operations to the last zxid that had been
-   * acknowledged at that position.
+   * The last acknowledged zxid at each point of the workload. The key is a position in the
+   * simulated disk's record of operations.
    */
   private final TreeMap<Integer, Long> acknowledged = new TreeMap<>();
 

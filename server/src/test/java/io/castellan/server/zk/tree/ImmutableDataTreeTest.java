@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the immutable data tree, its children trie and path validation. */
 class ImmutableDataTreeTest {
   @Test
-  void emptyTreeHasWellKnownDigest() {
+  void digestOfEmptyTreeEqualsExpectedConstant() {
     assertEquals(0x51c6d660L, ImmutableDataTree.empty(DataTreeOptions.DEFAULT).digest());
   }
 
@@ -105,8 +105,8 @@ class ImmutableDataTreeTest {
   }
 
   /**
-   * Returns a distinct name made of "Aa" and "BB". All such names of one length have the same hash
-   * code.
+   * Returns a different znode name for each number, built from the blocks "Aa" and "BB". All such
+   * names of the same length have the same hash code.
    */
   private static String collidingName(int number, int bits) {
     StringBuilder name = new StringBuilder();

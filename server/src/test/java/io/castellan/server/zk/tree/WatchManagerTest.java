@@ -91,7 +91,7 @@ class WatchManagerTest {
   }
 
   @Test
-  void removeAllRemovesOnlyThatWatchersWatches() {
+  void removingAllWatchesOfOneWatcherDoesNotAffectOtherWatchers() {
     RecordingWatcher removed = new RecordingWatcher();
     RecordingWatcher remaining = new RecordingWatcher();
     for (RecordingWatcher watcher : List.of(removed, remaining)) {

@@ -203,8 +203,8 @@ final class SimulatedEnsemble {
   /** Periodically reconfigures to a random set of servers and roles with at least two voters. */
   private void reconfigureNow() {
     if (faultsStopped) {
-      // Reconfigs stop when fault injection stops, so that a server that missed a reconfig must
-      // rejoin without a later reconfig to help it.
+      // Issue no more reconfigs once fault injection has stopped. This tests that a server that
+      // missed a reconfig can rejoin without the help of a later reconfig.
       return;
     }
     StringBuilder lines = new StringBuilder();

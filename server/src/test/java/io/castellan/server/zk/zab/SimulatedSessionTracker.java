@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 
 /**
  * Tracks the sessions of a simulated server with the production session tracker, and remembers
- * which clients are waiting for a response. Each server makes its own writes in a session whose ID
- * equals its server ID, and those sessions never expire.
+ * which clients are waiting for a response. The simulation also submits writes directly on each
+ * server. Those writes use the server ID as their session ID, and such sessions never expire.
  */
 final class SimulatedSessionTracker implements LeaderSessionTracker {
   private static final long MAX_SERVER_ID = 99;
@@ -77,7 +77,10 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
     tracker.collectTouches(isLearner);
   }
 
-  /** Starts serving and gives every session its full timeout. */
+  /**
+   * Restarts session tracking when the server starts serving, so that every session gets its full
+   * timeout again.
+   */
   void serve(ZnodeTree tree) {
     tracker.restart(tree.sessions(), clock.monotonicMs());
   }
@@ -99,7 +102,10 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
     }
   }
 
-  /** Registers a pending request, replacing the session's previous one. */
+  /**
+   * Registers the callback for a session's pending request. It replaces any request that is already
+   * pending for that session.
+   */
   void await(long sessionId, int cxid, Consumer<Boolean> callback) {
     waiting.put(sessionId, new PendingRequest(cxid, callback));
   }

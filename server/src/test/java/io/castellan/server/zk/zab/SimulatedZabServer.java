@@ -152,7 +152,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     recover(committedLog::add);
     long logEpoch = Zxid.epoch(tree.lastZxid());
     acceptedEpoch = readLong("accepted");
-    // As in ZabEpochFiles, allow for a crash between writing the history and writing currentEpoch.
+    // The server may have crashed after logging the leader's transactions but before writing
+    // currentEpoch. Recover the epoch from the log, as ZabEpochFiles does.
     currentEpoch = Math.max(readLong("current"), Math.min(logEpoch, acceptedEpoch));
     cluster.checker.onStarted(id(), acceptedEpoch, currentEpoch, tree.lastZxid());
     election = new FastLeaderElection(id(), candidateState(), ELECTION_TIMEOUTS);

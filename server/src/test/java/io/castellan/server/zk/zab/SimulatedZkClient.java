@@ -88,7 +88,8 @@ final class SimulatedZkClient {
   }
 
   private void connect(SimulatedZabServer to) {
-    // As in ConnectRequestHandler, a server rejects a client that has seen a later zxid.
+    // The connection attempt fails if the server is not serving, or if the client has seen a later
+    // zxid than the server has, as in ConnectRequestHandler.
     if (!to.isServing() || to.tree().lastZxid() < seenZxid) {
       server = null;
       return;
@@ -142,8 +143,9 @@ final class SimulatedZkClient {
       onConnected();
       return;
     }
-    // A session may legitimately expire after only half its timeout of silence, because the
-    // client's last heartbeat may never have been forwarded to the leader.
+    // A session may legitimately expire when the client has had no contact with a server for only
+    // half the session timeout, because its last heartbeat may never have been forwarded to the
+    // leader.
     long silentMs = simulation.nowMs() - lastHeardMs;
     assertTrue(
         lastHeardMs == 0 || silentMs > TIMEOUT_MS / 2,

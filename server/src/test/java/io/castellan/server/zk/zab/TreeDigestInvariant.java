@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Invariant: trees at the same zxid have the same digest, so the history of one server is always a
- * prefix of another's or extends it.
+ * Invariant: data trees at the same zxid have the same digest on all servers. Of any two servers'
+ * histories, one is therefore a prefix of the other.
  */
 final class TreeDigestInvariant {
   private final Map<Long, Long> digests = new HashMap<>();

@@ -24,8 +24,9 @@ final class ZabAckDurabilityInvariant {
 
     /**
      * The zxid to which the leader of a later epoch truncated this server's log. If the server
-     * crashes before it writes the new currentEpoch, its log may end at this zxid although it
-     * acknowledged more. That is allowed, because the later leader has every committed transaction.
+     * crashes before it writes the new currentEpoch, its log may end at this zxid, although the
+     * server had acknowledged later transactions. That is allowed, because the new leader has every
+     * committed transaction.
      */
     long truncatedZxid = Long.MAX_VALUE;
   }
@@ -35,7 +36,8 @@ final class ZabAckDurabilityInvariant {
   }
 
   /**
-   * Records the state that a server claims to have on disk by sending this message.
+   * Records the epoch or zxid that a server promises to have on disk when it sends the given Zab
+   * message.
    *
    * @param historyZxid the last zxid of the history that a NEWLEADER or its ACK refers to
    */
@@ -44,9 +46,9 @@ final class ZabAckDurabilityInvariant {
     if (message instanceof ZabMessage.NewLeader newLeader) {
       acked.truncatedZxid = Long.MAX_VALUE;
       if (Zxid.epoch(historyZxid) < newLeader.epoch()) {
-        // Record the last zxid of the history with which this epoch started. A NEWLEADER for a
-        // learner that joins later is skipped, because by then the history includes transactions of
-        // this epoch.
+        // Record the leader's last zxid at the start of this epoch. A NEWLEADER sent to a learner
+        // that joins later is ignored here, because by then the leader's history already includes
+        // transactions of this epoch.
         initialZxidByEpoch.putIfAbsent(newLeader.epoch(), historyZxid);
       }
     } else if (message instanceof ZabMessage.AckEpoch) {

@@ -110,8 +110,8 @@ class ZabFollowerRoleTest {
     assertEquals(
         List.of(), actions.stream().filter(ZabAction.LeaveRole.class::isInstance).toList());
     assertEquals(
-        // the follower logs the transaction without its digest, because the leader's snapshot may
-        // be fuzzy
+        // The follower strips the digest before logging the transaction. The leader's snapshot may
+        // be fuzzy, so the digest might not match the follower's tree.
         List.of(txn(FIRST + 3)),
         actions.stream()
             .filter(ZabAction.Log.class::isInstance)
@@ -134,7 +134,7 @@ class ZabFollowerRoleTest {
 
   /** The config sent with NEWLEADER turns this follower into an observer. */
   @Test
-  void followerStopsWithoutServingWhenNewLeaderConfigMakesItAnObserver() {
+  void followerLeavesRoleIfConfigSentByLeaderMakesItAnObserver() {
     QuorumConfigState quorumConfig = new QuorumConfigState(MEMBERS, MEMBERS, true);
     ZabFollowerRole learner =
         new ZabFollowerRole(
@@ -168,7 +168,7 @@ class ZabFollowerRoleTest {
    * transaction (ZOOKEEPER-4925).
    */
   @Test
-  void leavesLeaderOnZxidGapInProposals() {
+  void followerDisconnectsFromLeaderOnZxidGapInProposals() {
     receive(
         new ZabMessage.LeaderInfo(1),
         new ZabMessage.Diff(0),

@@ -59,7 +59,10 @@ final class ZabInvariantChecker {
     EphemeralOwnerInvariant.check(server, tree);
   }
 
-  /** Records a sent message; see {@link ZabAckDurabilityInvariant#onSent}. */
+  /**
+   * Records a message that a server sent, so that the simulation can check that acknowledged state
+   * is durable; see {@link ZabAckDurabilityInvariant#onSent}.
+   */
   void onSent(long server, long epoch, ZabMessage message, long historyZxid) {
     ackedState.onSent(server, epoch, message, historyZxid);
   }

@@ -133,7 +133,8 @@ class ZabLeaderRoleTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void syncIncludesCommitsNotYetAppliedToTree(boolean forceSnapshotSync) {
+  void learnerSyncIncludesCommittedTransactionsThatLeaderHasNotYetApplied(
+      boolean forceSnapshotSync) {
     ZnodeTree tree = new ZnodeTree(new DataTreeOptions(true, false, false));
     ZabLeaderRole leader = establishedLeader(tree, forceSnapshotSync);
     commit(leader, FIRST + 1);
@@ -155,7 +156,7 @@ class ZabLeaderRoleTest {
    * reconnects and the leader soon applies those transactions.
    */
   @Test
-  void disconnectsLearnerIfTransactionsNeededForSyncAreNeitherAppliedNorCached() {
+  void disconnectsLearnerIfCommitsItNeedsAreInNeitherTreeNorCommittedLog() {
     committedLog = new CommittedProposalCache(0);
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
@@ -167,9 +168,9 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * The leader must apply a commit that precedes a reconfig without waiting for the config write.
-   * If that commit is a createSession, the session's client may send a write as soon as its
-   * follower has applied it.
+   * The leader must apply the transactions committed before a reconfig without waiting for the new
+   * config to reach the disk. One of them may be a createSession. Its client may send a write as
+   * soon as a follower has applied that transaction, and the leader must know the session by then.
    */
   @Test
   void appliesEarlierCommitsBeforePersistingNewConfig() {

@@ -53,7 +53,8 @@ class ZabSimulationTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      // SKIPS_CONFIG_FSYNC needs reconfigs; ReconfigSimulationTest covers it
+      // The injected bug SKIPS_CONFIG_FSYNC shows only during a reconfig, so ReconfigSimulationTest
+      // tests it instead.
       names = {"NONE", "SKIPS_CONFIG_FSYNC"})
   void detectsEveryInjectedBug(InjectedZabBug injectedBug) {
     AssertionError found = null;

@@ -13,7 +13,10 @@ final class ZkSessionOwnerTrackerTest {
 
   private final Set<Long> global = new HashSet<>();
 
-  /** With local sessions enabled, an unknown session is assumed to be local to another server. */
+  /**
+   * The tracker under test. Its stub accepts every session, like a leader with local sessions
+   * enabled, which assumes that an unknown session is local to another server.
+   */
   private final ZkSessionOwnerTracker owners =
       new ZkSessionOwnerTracker(
           new LeaderSessionTracker() {
@@ -47,8 +50,8 @@ final class ZkSessionOwnerTrackerTest {
     assertEquals(KeeperError.OK, owners.checkGlobal(SESSION_ID));
     global.remove(SESSION_ID);
     owners.remove(SESSION_ID);
-    // A write that was in flight when the session closed passes the ordinary session check, but may
-    // not create an ephemeral node.
+    // The session has now closed. A write that was still in flight passes the general session
+    // check, but fails the stricter check for creating an ephemeral node.
     assertEquals(KeeperError.OK, owners.check(SESSION_ID));
     assertEquals(KeeperError.SESSION_EXPIRED, owners.checkGlobal(SESSION_ID));
   }

@@ -97,9 +97,9 @@ public final class Multi {
   }
 
   /**
-   * Converts a create request to an operation of a multi. Inside a multi, a create with the
-   * container flag makes a container whatever its opcode is. Outside a multi, only the
-   * createContainer opcode makes a container.
+   * Converts a create request to an operation of a multi. Inside a multi, any create operation with
+   * the container flag creates a container znode. Outside a multi, only the createContainer opcode
+   * does.
    */
   private static Part create(OpCode type, Create.Request create) {
     CreateMode mode = CreateMode.fromFlags(create.flags());

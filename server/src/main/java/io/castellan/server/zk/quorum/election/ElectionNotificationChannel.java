@@ -169,8 +169,8 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext context) {
-    // Mark the peer's initial message as received, so that the timeout for that message does
-    // nothing after this handler is removed.
+    // This handler is being removed, so disarm the timeout for the peer's initial message by
+    // marking that message as received.
     helloReceived = true;
   }
 

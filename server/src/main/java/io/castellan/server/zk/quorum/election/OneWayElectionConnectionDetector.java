@@ -23,8 +23,8 @@ final class OneWayElectionConnectionDetector {
   private final long serverId;
 
   /**
-   * For each server that has not connected back, the time at which the next error about it is
-   * logged.
+   * For each peer that has not yet opened the expected election connection to this server, the time
+   * at which the next error about that peer is due.
    */
   private final Map<Long, Long> dueMs = new HashMap<>();
 

@@ -8,13 +8,14 @@ import io.castellan.zk.protocol.data.Acl;
 import java.util.List;
 
 /**
- * Restores the watches of a reconnected client. If the data tree shows that a watched znode changed
- * after {@code relativeZxid}, the event is sent immediately instead.
+ * Restores the watches of a reconnected client. If a watched znode changed after the last zxid that
+ * the client saw ({@code relativeZxid}), the watch is not restored and its event is sent
+ * immediately.
  */
 record WatchRestorer(ZkServerConnectionState client, long relativeZxid) {
   /**
-   * The zxid sent with a missed event, because such an event is not triggered by a current
-   * transaction.
+   * The placeholder zxid for a watch event that the client missed while it was disconnected. The
+   * transaction that caused such an event is not reported.
    */
   private static final long NO_ZXID = -1;
 

@@ -68,7 +68,8 @@ public final class FastLeaderElection {
   /**
    * Creates the state machine without starting an election.
    *
-   * @param candidateState the same state as for the first {@link #lookForLeader}
+   * @param candidateState this server's state, which the caller must also pass to the first call of
+   *     {@link #lookForLeader}
    */
   public FastLeaderElection(
       long serverId, ZkElectionCandidateState candidateState, FastLeaderElectionTimeouts timeouts) {
@@ -127,9 +128,10 @@ public final class FastLeaderElection {
   }
 
   /**
-   * Returns whether this server was elected but its voters changed their votes before it was
-   * established, for example because a server with a higher ID just started. They now follow
-   * another leader, so waiting for them would waste all of {@code initLimit}.
+   * Returns whether this server won the election, but its supporters changed their votes before it
+   * became the established leader. That can happen when a server with a higher ID has just started.
+   * The supporters now follow another leader, so waiting for them would waste all of {@code
+   * initLimit}.
    */
   public boolean isAbandoned() {
     return state == PeerState.LEADING && awaitingEstablishment && !hasQuorum();
@@ -211,8 +213,8 @@ public final class FastLeaderElection {
   }
 
   /**
-   * Records that a voter is unreachable and so will not send a better vote. If all voters that do
-   * not agree yet are unreachable, the finalize wait is skipped.
+   * Records that a voter is unreachable and so will not send a better vote. The final wait for
+   * better votes is skipped if every voter either agrees with this server or is unreachable.
    */
   public FastLeaderElectionOutput onUnreachable(long serverId, long nowMs) {
     if (!candidateState.quorumVerifier().isVoter(serverId)) {

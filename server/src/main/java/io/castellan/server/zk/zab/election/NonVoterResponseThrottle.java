@@ -20,8 +20,8 @@ final class NonVoterResponseThrottle {
   private static final long REPEAT_AFTER_MS = 50;
 
   /**
-   * The maximum number of servers whose last response is remembered. It keeps peers with arbitrary
-   * server IDs from exhausting memory.
+   * The maximum number of non-voters for which the last election response sent to them is
+   * remembered. The limit keeps peers with arbitrary server IDs from exhausting memory.
    */
   private static final int MAX_ENTRIES = 256;
 

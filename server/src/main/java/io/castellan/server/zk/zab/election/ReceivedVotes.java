@@ -27,7 +27,10 @@ final class ReceivedVotes {
     byServer.clear();
   }
 
-  /** Returns the servers whose leader, zxid, epoch and round all match a LOOKING server's vote. */
+  /**
+   * Returns the servers whose votes have the same leader, zxid and epoch as the given vote, and
+   * belong to the given election round.
+   */
   Set<Long> agreeing(Vote vote, long round) {
     return agreeing(new ReceivedVote(vote, round, PeerState.LOOKING, ElectionMessage.VERSION));
   }

@@ -52,8 +52,9 @@ public final class JointQuorumVerifier {
 
   /**
    * Returns the higher of the server's weights in the active and the proposed config, or 0 if the
-   * server may not be elected. The proposed config counts because a server that has weight only
-   * there may be the only one with every transaction committed under that config.
+   * server may not be elected. A server with a weight only in the proposed config must be
+   * electable, because it may be the only server that has every transaction committed under that
+   * config.
    */
   public long weight(long serverId) {
     return mayLead(serverId)
@@ -63,10 +64,10 @@ public final class JointQuorumVerifier {
 
   /**
    * Returns whether the servers form a quorum of the active config, ignoring any proposed config.
-   * That is enough to join an established leader. If the proposed config had been committed, a
-   * quorum of the active config would know it, and would have used it to elect that leader.
-   * Requiring both quorums would leave a server waiting forever if it was the only one to see the
-   * proposal.
+   * Such a quorum is enough for a server to join an established leader. If the proposed config had
+   * been committed, a quorum of the active config would have known that config and used it to elect
+   * the leader. Requiring a quorum of both configs would leave a server waiting forever if no other
+   * server had seen the proposed config.
    */
   public boolean isCurrentQuorum(Set<Long> serverIds) {
     return verifiers.get(0).isQuorum(serverIds);

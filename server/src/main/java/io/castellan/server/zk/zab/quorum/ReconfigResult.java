@@ -57,8 +57,8 @@ public record ReconfigResult(KeeperError error, @Nullable Membership membership)
     } catch (ConfigException e) {
       return rejected(KeeperError.BAD_ARGUMENTS);
     } catch (NumberFormatException e) {
-      // Apache ZooKeeper returns MARSHALLING_ERROR for a reconfig request whose server list fails
-      // with a NumberFormatException
+      // Apache ZooKeeper returns MARSHALLING_ERROR if parsing the request's server list throws a
+      // NumberFormatException, so do the same.
       return rejected(KeeperError.MARSHALLING_ERROR);
     }
     if (!multiAddressEnabled && next.servers().stream().anyMatch(s -> s.addresses().size() > 1)) {

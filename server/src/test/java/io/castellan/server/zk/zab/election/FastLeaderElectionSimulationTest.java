@@ -56,8 +56,8 @@ class FastLeaderElectionSimulationTest {
   }
 
   /**
-   * Checks the simulation itself: a vote for a zxid that no server has is reported along with the
-   * seed.
+   * Checks the simulation itself: if a vote carries a zxid that no server has, the simulation must
+   * fail and report its random seed.
    */
   @Test
   void simulationInvariantFailsWhenVoteWithForgedZxidIsInjected() {
@@ -80,7 +80,7 @@ class FastLeaderElectionSimulationTest {
   }
 
   @Test
-  void electsSecondServerWhenThreeServersStartOneAfterAnother() {
+  void electsServer2WhenServers1To3StartInIdOrder() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       SimulatedElectionCluster cluster = new SimulatedElectionCluster(seed, majority(3), 0);
       for (int id = 1; id <= 3; id++) {

@@ -49,7 +49,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void joinsExistingLeaderWithQuorumOfActiveConfigDespitePendingReconfig() {
+  void pendingReconfigDoesNotPreventServerFromJoiningExistingLeader() {
     JointQuorumVerifier joint = JointQuorumVerifier.between(majorityOf(3), majorityOf(5));
     FastLeaderElection election =
         new FastLeaderElection(1, candidateState(joint), FastLeaderElectionTimeouts.DEFAULT);
@@ -145,7 +145,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void tellsLateVoterTheElectedLeaderAndItsEstablishedEpoch() {
+  void reportsLeaderAndEpochToServerThatVotesAfterElectionHasEnded() {
     FastLeaderElection election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     election.onTimer(NOW_MS + 200);
@@ -199,7 +199,10 @@ class FastLeaderElectionTest {
     return new ElectionMessage(PeerState.LOOKING, leader, 0, round, 0, 2, "");
   }
 
-  /** Delivers a vote for server 5, which was elected in round 3 and leads in epoch 7. */
+  /**
+   * Delivers a notification from another server, which reports that server 5 won election round 3
+   * and leads in epoch 7.
+   */
   private static @Nullable ZabElectionResult receiveDecidedVote(
       FastLeaderElection election, long from, PeerState state) {
     ElectionMessage message = new ElectionMessage(state, 5, 9, 3, 7, 2, "");

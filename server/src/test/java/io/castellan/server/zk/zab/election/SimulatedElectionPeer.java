@@ -15,16 +15,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated server that only runs elections and heartbeats. A follower pings its leader, the
- * leader responds, and a server that loses its leader or its quorum starts a new election. A leader
- * with a quorum advances a zxid, which its followers copy.
+ * A simulated server that only runs elections and heartbeats. A follower pings its leader, and the
+ * leader responds. A server that loses its leader or its quorum starts a new election. To imitate
+ * writes, a leader with a quorum advances its zxid, and the followers adopt that zxid.
  */
 final class SimulatedElectionPeer implements SimulatedHost.Program {
   private static final long PING_INTERVAL_MS = 100;
   private static final long TIMEOUT_MS = 1000;
   private static final int EPOCH_SHIFT = 32;
 
-  /** A low resend limit, so that lost notifications are resent before a test times out. */
+  /**
+   * Election timeouts with a short maximum resend interval, so that lost notifications are resent
+   * before a test times out.
+   */
   private static final FastLeaderElectionTimeouts TIMEOUTS =
       new FastLeaderElectionTimeouts(200, 200, 2000);
 

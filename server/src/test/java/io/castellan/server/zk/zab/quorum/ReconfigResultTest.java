@@ -47,8 +47,8 @@ class ReconfigResultTest {
   }
 
   /**
-   * The leader parses a reconfig request before it authorizes the client, so any client can supply
-   * these values.
+   * Invalid weights must be rejected safely. The leader parses a reconfig request before it
+   * authorizes the client, so even an unauthorized client can send them.
    */
   @ParameterizedTest
   @ValueSource(strings = {"-1", "9223372036854775807", "x"})

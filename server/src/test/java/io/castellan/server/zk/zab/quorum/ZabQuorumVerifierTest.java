@@ -98,8 +98,9 @@ class ZabQuorumVerifierTest {
   }
 
   /**
-   * A server with weight 0 in the active config may be the only one that has every transaction
-   * committed under the proposed config.
+   * A server with weight 0 in the active config must be electable if the proposed config gives it a
+   * weight. It may be the only server that has every transaction committed under the proposed
+   * config.
    */
   @Test
   void zeroWeightServerIsElectableIfProposedConfigGivesItWeight() {
