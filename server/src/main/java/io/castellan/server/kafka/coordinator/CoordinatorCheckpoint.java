@@ -44,10 +44,10 @@ final class CoordinatorCheckpoint {
   }
 
   /**
-   * Replays the checkpoint into the sink if it matches the log.
+   * Replays the checkpoint's records into the sink, provided that the checkpoint matches the log.
    *
    * @return the offset from which to read the log; 0 if nothing was replayed; {@link #TORN} if the
-   *     sink must be discarded
+   *     checkpoint was rewritten during the replay, in which case the sink must be discarded
    */
   long restore(CoordinatorRecordSink sink) {
     byte[] header = headers.get(name);

@@ -57,8 +57,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   private final long minRecordsSaved;
 
   /**
-   * The key-value store of the checkpoint file, once it is open. The map has at most one entry, and
-   * is concurrent because several threads may try to open the file at once.
+   * Holds the checkpoint file's key-value store once the file is open. This map has at most one
+   * entry. It is a concurrent map because several threads may try to open the file at once.
    */
   private final Map<Path, RebuildableKeyValueStore> openStore = new ConcurrentHashMap<>();
 
@@ -107,7 +107,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   }
 
   /**
-   * Replays a partition's checkpoint into the sink if it matches the log. Thread-safe.
+   * Replays a partition's checkpoint into the sink, provided that the checkpoint matches the log.
+   * Thread-safe.
    *
    * @return the offset from which to read the log; 0 if nothing was replayed; -1 if the replay
    *     failed partway and the sink must be discarded
@@ -144,7 +145,10 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
     }
   }
 
-  /** Called when a log has grown by {@link #RECORDS_PER_ROUND} records. Thread-safe. */
+  /**
+   * Schedules a checkpoint update, unless updates of this partition are currently being skipped.
+   * Called each time its log has grown by {@link #RECORDS_PER_ROUND} records. Thread-safe.
+   */
   void onRound(int partition) {
     if (!closed) {
       writer.execute(

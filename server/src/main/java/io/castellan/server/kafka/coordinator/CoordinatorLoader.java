@@ -57,7 +57,7 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
     }
   }
 
-  /** Replays the current batch of {@link #records}. */
+  /** Replays the batch at which the {@link #records} iterator is positioned. */
   private void replay() throws InvalidRecordException {
     records.ensureValid();
     // Message formats before 0.11, which later brokers can also be configured to write, have no

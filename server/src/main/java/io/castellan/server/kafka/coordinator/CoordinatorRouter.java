@@ -62,7 +62,7 @@ public final class CoordinatorRouter<S extends CoordinatorShard> {
   }
 
   /**
-   * Runs a follow-up task of an operation on the key's shard; see {@link
+   * Continues an operation by running a task on the shard that owns the key; see {@link
    * CoordinatorRuntime#resume}. A broker that has just started may not know the internal topic's
    * partition count yet, and so cannot find that shard. The task then runs on every loaded shard,
    * and shards that did not start the operation must ignore it.

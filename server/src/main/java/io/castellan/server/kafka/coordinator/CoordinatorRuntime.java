@@ -43,8 +43,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   static final int ANY_EPOCH = -1;
 
   /**
-   * A task that runs inline on the submitting thread sends its responses there only if it has at
-   * most this many. Otherwise the lane's own thread sends them, so that the submitter is not
+   * The maximum number of responses that a task sends from the submitting thread when it runs
+   * inline there. If it has more, the lane's own thread sends them, so that the submitter is not
    * delayed.
    */
   private static final int MAX_INLINE_RESPONSES = 16;
@@ -55,8 +55,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private static final int MAX_RELOAD_BACKOFF_MS = 60_000;
 
   /**
-   * Delays checkpoint updates, so that they do not compete with other shards that are still
-   * loading.
+   * The delay before a newly loaded shard updates its checkpoint, so that the update does not
+   * compete with shards that are still loading.
    */
   private static final int CHECKPOINT_DELAY_MS = 60_000;
 
@@ -145,7 +145,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   /**
    * Unloads the shard of a partition that this broker no longer leads. Thread-safe.
    *
-   * @param leaderEpoch ignored if stale, unless it is {@link #ANY_EPOCH} or less
+   * @param leaderEpoch the call is ignored if this epoch is stale; {@link #ANY_EPOCH} or less
+   *     always unloads the shard
    */
   public void onResignation(int partition, int leaderEpoch) {
     PartitionContext context = contexts.get(partition);
@@ -461,8 +462,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private void applyEffects(PartitionContext context, S shard, CoordinatorEffects out) {
     List<Runnable> responses = out.responses();
     if (responses.size() > MAX_INLINE_RESPONSES && context.lane.isRunningInline()) {
-      // This task runs inline on the caller's thread, which sending many responses would delay.
-      // Schedule them with zero delay, so that the lane's own thread sends them.
+      // This task is running inline on the caller's thread, and sending many responses there would
+      // delay the caller. Schedule the responses with zero delay, so that the lane's own thread
+      // sends them.
       context.lane.schedule(0, () -> responses.forEach(Runnable::run));
     } else {
       responses.forEach(Runnable::run);
@@ -505,9 +507,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Passes the records of a successful append to the buffer of open transactions. For transactional
-   * records, this always happens before their commit or abort marker is handled, because the marker
-   * comes later both in the log and on this lane.
+   * Passes the records of a successful append to the buffer that holds the records of open
+   * transactions. A transaction's records always reach that buffer before its commit or abort
+   * marker is handled, because the marker follows them in the log and is queued later on this lane.
    */
   private static void onWritten(
       PendingTransactionalRecords open,

@@ -24,9 +24,10 @@ public interface CoordinatorShard {
   boolean waitsForReplicas();
 
   /**
-   * Returns whether the shard must be reloaded after the wall clock jumps. A shard needs this if it
-   * compares the current time with stored timestamps. The reloaded shard has the same leader epoch,
-   * so such a shard must not let its earlier operations affect the reloaded one.
+   * Returns whether the shard must be reloaded after the wall clock jumps. This is necessary if the
+   * shard compares the current time with stored timestamps. Such a reload does not change the
+   * leader epoch, so the shard must itself keep operations started before the reload from affecting
+   * the new instance.
    */
   boolean reloadsOnClockJump();
 

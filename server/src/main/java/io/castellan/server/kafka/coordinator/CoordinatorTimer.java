@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CoordinatorTimer {
   /**
-   * If the coordinator's clock differs from the wall clock by more than this, the wall clock is
-   * considered to have jumped. The value is smaller than any timeout that depends on timestamps
+   * The wall clock is considered to have jumped if it differs from the coordinator's clock by more
+   * than this. The tolerance is shorter than every timeout that is measured from a timestamp
    * written by another broker.
    */
   private static final int TOLERANCE_MS = 10_000;

@@ -39,18 +39,19 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
   private long sizeInBytes;
 
   /**
-   * The result of reading a log: the offset below which no record is missing, and the number of
-   * records read.
+   * The result of reading a log: the offset below which all records were collected, and the number
+   * of records read.
    */
   record ReadProgress(long offset, long recordCount) {}
 
   private record Value(long timestampMs, Bytes bytes) {}
 
   /**
-   * Creates an empty collection.
+   * Creates an empty map of the latest record of each key.
    *
    * @param maxBytes the approximate heap limit; exceeding it throws a {@link CancellationException}
-   * @param isCancelled checked for every record; true also throws a {@link CancellationException}
+   * @param isCancelled checked for every record; if it returns true, a {@link
+   *     CancellationException} is thrown
    */
   LatestRecordsByKey(long maxBytes, BooleanSupplier isCancelled) {
     this.maxBytes = maxBytes;
@@ -58,8 +59,9 @@ final class LatestRecordsByKey implements CoordinatorRecordSink {
   }
 
   /**
-   * Reads a log up to its first open transaction. Some records beyond the returned offset may also
-   * be collected, and are read again by a caller that resumes from that offset.
+   * Reads a log up to its first open transaction and collects the latest record of each key. Some
+   * records beyond the returned offset may be collected too. A caller that resumes from that offset
+   * reads them again.
    *
    * @return the offset below which all records were collected, and the number of records read
    */

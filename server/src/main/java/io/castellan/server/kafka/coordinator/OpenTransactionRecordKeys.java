@@ -5,7 +5,7 @@ import java.util.Set;
 
 /** A view of the keys written by a partition's open transactions. Used on the shard's lane. */
 public interface OpenTransactionRecordKeys {
-  /** An instance that reports no keys, as when no transaction is open. */
+  /** An empty set of record keys, for when no transaction is open. */
   OpenTransactionRecordKeys NONE = Set::of;
 
   /** Returns a live view of the keys whose value changes if an open transaction commits. */

@@ -31,7 +31,10 @@ final class GroupAndCommittedOffsets {
     this.group = group;
   }
 
-  /** Adds offsets and takes ownership of the map. */
+  /**
+   * Adds committed offsets. The caller must not use the given map afterwards, because this object
+   * may keep it.
+   */
   void addOffsets(Map<TopicPartition, CommittedOffset> newOffsets) {
     if (offsets.isEmpty()) {
       offsets = newOffsets;

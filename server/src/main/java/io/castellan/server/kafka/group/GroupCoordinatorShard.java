@@ -121,8 +121,8 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       return;
     }
     G group = type.cast(groups.create(groupId, kind));
-    // An empty classic group can be replaced even if it has handed out member ids that are not yet
-    // used to join. Those ids remain valid in a group of any other type.
+    // An empty classic group can be replaced even if it has pending member ids, which were issued
+    // but not yet used to join. Clients can still use those ids to join the replacing group.
     boolean replaceable =
         previous != null
             && previous.isEmpty()
@@ -243,7 +243,10 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
     return false;
   }
 
-  /** Returns true: without a reload, a wall clock jump could make recent offsets look expired. */
+  /**
+   * Returns true: the group coordinator must be reloaded after a wall clock jump, which could
+   * otherwise make recently committed offsets look expired.
+   */
   @Override
   public boolean reloadsOnClockJump() {
     return true;

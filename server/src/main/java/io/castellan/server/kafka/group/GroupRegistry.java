@@ -76,7 +76,7 @@ final class GroupRegistry {
     return entry;
   }
 
-  /** Returns whether a group type other than classic is enabled. */
+  /** Returns whether the given group type (consumer, share or streams) is enabled. */
   boolean isEnabled(GroupKind kind) {
     return factories.containsKey(kind);
   }
@@ -147,8 +147,8 @@ final class GroupRegistry {
       timers.poll();
       GroupAndCommittedOffsets entry = due.entry;
       if (entry.timerDeadlineMs == due.timeMs) {
-        // The deadlines match, so this timer entry is current. An entry with another deadline is
-        // stale, because its group has been rescheduled.
+        // This timer entry has the group's current deadline, so it is valid. An entry with any
+        // other deadline is stale, because the group has been rescheduled since.
         entry.timerDeadlineMs = Long.MAX_VALUE;
         entry.group.onTime(nowMs, out);
         // Schedule the group's next timer at least 1 ms ahead, so that a group with very short

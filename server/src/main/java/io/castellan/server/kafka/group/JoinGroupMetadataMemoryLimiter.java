@@ -10,9 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the heap that members of classic groups hold with large JoinGroup metadata, across all
- * shards of a broker. A member keeps its metadata until it leaves, even if the group is too large
- * to be written to the log. Joins with metadata of a normal size are always admitted. Thread-safe.
+ * Limits the heap used by large JoinGroup metadata of classic group members, across all shards of a
+ * broker. The coordinator keeps a member's metadata until the member leaves, even if the group is
+ * too large to be written to the log. Joins with metadata of a normal size are always admitted.
+ * Thread-safe.
  */
 public final class JoinGroupMetadataMemoryLimiter {
   private static final Logger log = LoggerFactory.getLogger(JoinGroupMetadataMemoryLimiter.class);
@@ -49,8 +50,8 @@ public final class JoinGroupMetadataMemoryLimiter {
     }
 
     /**
-     * Returns whether a join fits in the budget. A join that does not enlarge the member's metadata
-     * always fits.
+     * Returns whether a JoinGroup request fits within the memory limit for member metadata. A
+     * request that does not enlarge the member's metadata always fits.
      */
     boolean admit(ClassicGroup group, ClassicJoinGroupRequest request) {
       if (request.metadataBytes() <= LARGE_BYTES) {

@@ -22,8 +22,8 @@ final class OffsetCommitRecordSerde {
   private static final short VALUE_VERSION = 3;
 
   /**
-   * The last version of the offset commit record's value that has an expiration timestamp. Only old
-   * clients request such a timestamp.
+   * The value version of an offset commit record that has an expiration timestamp. Later versions
+   * lack that field, and only old clients set it.
    */
   private static final short EXPIRING_VALUE_VERSION = 1;
 

@@ -16,7 +16,8 @@ public final class CpuHeavyRequestExecutor {
   private static final Logger log = LoggerFactory.getLogger(CpuHeavyRequestExecutor.class);
 
   /**
-   * A request with at least this many entries would delay the other connections of its event loop.
+   * Requests with at least this many entries run on a separate thread pool, because they would
+   * delay the other connections of their event loop.
    */
   private static final int OFFLOAD_MIN_ENTRIES = 100;
 

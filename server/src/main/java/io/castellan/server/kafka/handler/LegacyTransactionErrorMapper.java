@@ -19,8 +19,8 @@ public final class LegacyTransactionErrorMapper {
 
   /**
    * Translates a transaction coordinator's error for a producer that sent its request to a
-   * partition leader or group coordinator. The producer would treat the original error as fatal, or
-   * would look for another broker.
+   * partition leader or group coordinator. Without the translation, the producer would treat the
+   * error as fatal or would look for another broker.
    *
    * @param supportsAbortable whether the client supports {@code TRANSACTION_ABORTABLE} (KIP-890)
    * @param retriableError the error that makes the client retry on the same broker

@@ -23,10 +23,10 @@ public final class PartitionLeaderHints {
   private final Map<Integer, ClusterMetadataLookup.Leader> leaders = new TreeMap<>();
 
   /**
-   * Creates a collector.
+   * Creates a collector of the current partition leaders to report in a response.
    *
    * @param listenerName the listener that the client is connected to
-   * @param enabled whether the response version supports leader hints
+   * @param enabled whether the response version can report the current leader
    */
   public PartitionLeaderHints(
       RequestedPartitionResolver partitions, String listenerName, boolean enabled) {
@@ -36,7 +36,8 @@ public final class PartitionLeaderHints {
   }
 
   /**
-   * Returns a partition's leader, or null if it is unknown or the version does not support hints.
+   * Returns a partition's current leader, or null if it is unknown or this response version cannot
+   * report it (KIP-951).
    */
   public ClusterMetadataLookup.@Nullable Leader leader(String topic, int partition) {
     ClusterMetadataLookup.Leader leader =

@@ -35,11 +35,11 @@ public final class RequestEntryDeduplicator<T> {
   }
 
   /**
-   * Deduplicates entries by key.
+   * Deduplicates entries by key. Keys must be comparable, so that a client cannot slow down the
+   * hash table with colliding keys.
    *
-   * @param key returns equal keys for entries with the same result, or null for an entry that is
-   *     never a duplicate; keys are comparable so that a client cannot slow down the hash table
-   *     with collisions
+   * @param key maps an entry to its key; entries with equal keys share one result, and an entry
+   *     with a null key is never a duplicate
    */
   public static <T, K extends Comparable<K>> RequestEntryDeduplicator<T> of(
       List<T> entries, Function<T, @Nullable K> key) {

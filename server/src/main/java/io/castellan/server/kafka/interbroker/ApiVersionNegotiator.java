@@ -31,7 +31,7 @@ public final class ApiVersionNegotiator {
   }
 
   /**
-   * Gets the negotiated version.
+   * Gets the API version negotiated with the other broker.
    *
    * @param onVersion receives the version, immediately if it is known
    * @param onFailure receives the reason if ApiVersions fails

@@ -37,8 +37,8 @@ public record ControllerRpcVersions(
 
   /**
    * Returns how many of the given Kafka releases are at or below the inter-broker protocol version.
-   * Callers list the releases that each added one version of an API, and derive the API version
-   * from the count.
+   * Each given release added one version of an API, so the caller can derive the API version from
+   * the count.
    */
   private static int countReached(InterBrokerVersion version, String... thresholds) {
     int reached = 0;

@@ -9,7 +9,8 @@ public interface InterBrokerCallback<R extends Record> {
   /**
    * Handles the response.
    *
-   * @param response its records are views of a buffer that is released when this method returns
+   * @param response the response; any record batches in it are valid only until this method
+   *     returns, because their buffer is then released
    */
   void onResponse(R response);
 

@@ -67,7 +67,8 @@ public final class InterBrokerClient implements AutoCloseable {
    */
   public <Q extends Record, R extends Record> void send(
       ApiKey api, int version, Q request, Class<R> responseType, InterBrokerCallback<R> callback) {
-    @SuppressWarnings("unchecked") // The cast is safe, because a record's class is final.
+    // The cast is safe, because the request is a Java record and record classes are final.
+    @SuppressWarnings("unchecked")
     Class<Q> requestType = (Class<Q>) request.getClass();
     InterBrokerRequest<Q, R> pending =
         new InterBrokerRequest<>(

@@ -13,10 +13,10 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches one client for each other broker, together with a caller-defined value that wraps it. Both
- * are created on first use. Thread-safe.
+ * Caches one client for each other broker, together with a caller-defined wrapper around that
+ * client. Both are created on first use. Thread-safe.
  *
- * @param <T> the type of the value that wraps each client
+ * @param <T> the type of the wrapper
  */
 public final class PerBrokerClientCache<T> implements AutoCloseable {
   private final NettyTransport transport;

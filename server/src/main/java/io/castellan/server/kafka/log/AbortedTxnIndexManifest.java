@@ -31,7 +31,7 @@ final class AbortedTxnIndexManifest {
     this.listed = listed;
   }
 
-  /** Returns an empty list of the segments that have a transaction index, for a new log. */
+  /** Returns the manifest of a new log, which lists no segments as having a transaction index. */
   static AbortedTxnIndexManifest empty(Path directory) {
     return new AbortedTxnIndexManifest(directory.resolve(FILE), Set.of());
   }
@@ -52,7 +52,7 @@ final class AbortedTxnIndexManifest {
         && listed.contains(Long.toString(segment.baseOffset()));
   }
 
-  /** Writes the file if it is out of date. */
+  /** Rewrites the list of segments that have aborted transactions, if that list has changed. */
   void update(LogSegment[] segments) {
     Set<String> current = new LinkedHashSet<>();
     for (LogSegment segment : segments) {

@@ -2,7 +2,10 @@ package io.castellan.server.kafka.log;
 
 /** The result of a finished compaction pass, which a log uses to advance its cleaner offset. */
 public interface CompactionPassResult {
-  /** Returns the offset up to which the log is clean once all groups have been swapped in. */
+  /**
+   * Returns the offset up to which the log is clean once all segments compacted by this pass have
+   * been swapped in.
+   */
   long endOffset();
 
   /**
@@ -12,8 +15,8 @@ public interface CompactionPassResult {
   int truncationCount();
 
   /**
-   * Returns true if this pass is for the given log instance, and not for an earlier log of the same
-   * partition.
+   * Returns true if this compaction pass ran on the given log instance, and not on an earlier log
+   * of the same partition.
    */
   boolean isFor(PartitionLog other);
 }

@@ -26,7 +26,7 @@ final class FollowerLogAppender {
     this.writer = writer;
   }
 
-  /** Validates the batches in a buffer and stages the complete ones for writing. */
+  /** Validates the batches in a buffer and queues the complete ones for writing. */
   LogAppendResult append(
       ByteBuf buffer, int segmentBytes, long logStartOffset, long logEndOffset, long nowMs) {
     int index = buffer.readerIndex();
@@ -53,8 +53,8 @@ final class FollowerLogAppender {
       if (fetched.validBytes() <= segmentBytes) {
         stageBatches(buffer, index, fetched.validBytes(), logEndOffset, nowMs);
       } else {
-        // The data exceeds segment.bytes, so stage one batch at a time and let the log roll between
-        // them.
+        // The data exceeds segment.bytes, so queue one batch at a time and let the log roll between
+        // batches.
         long next = logEndOffset;
         Records batches = new Records().wrap(buffer, index, fetched.validBytes());
         while (batches.next()) {
@@ -70,7 +70,7 @@ final class FollowerLogAppender {
         fetched.firstOffset(), fetched.nextOffset() - 1, RecordBatch.NO_TIMESTAMP, logStartOffset);
   }
 
-  /** Stages consecutive batches and returns the offset after the last one. */
+  /** Queues consecutive batches for writing and returns the offset after the last one. */
   private long stageBatches(ByteBuf buffer, int index, int length, long startOffset, long nowMs)
       throws InvalidRecordException {
     long nextOffset = startOffset;

@@ -212,7 +212,7 @@ public final class LeaderEpochFileCache {
     dirty = true;
   }
 
-  /** Returns the entries that start before an offset. */
+  /** Returns the leader epochs whose start offset is below the given offset. */
   List<Entry> entriesBefore(long offset) {
     return entries.stream().filter(entry -> entry.startOffset < offset).toList();
   }

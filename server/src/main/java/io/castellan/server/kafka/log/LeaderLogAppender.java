@@ -119,7 +119,8 @@ final class LeaderLogAppender {
           ErrorCode.INVALID_RECORD, String.valueOf(e.getMessage()), context.logStartOffset);
     } catch (OutOfMemoryError e) {
       return LogAppendResult.rejected(
-          // Use KAFKA_STORAGE_ERROR because producers retry after it.
+          // Report the lack of memory as KAFKA_STORAGE_ERROR, because producers retry after that
+          // error.
           ErrorCode.KAFKA_STORAGE_ERROR,
           "Not enough memory to recompress " + bytes + " bytes as " + codec.codecName(),
           context.logStartOffset);
@@ -195,8 +196,9 @@ final class LeaderLogAppender {
 
   /**
    * If a batch would start a transaction on this partition, checks that the coordinator has
-   * confirmed that transaction (KIP-890). Batches of an already open transaction are not checked.
-   * Neither are transaction markers, which may cancel the producer's pending verifications.
+   * confirmed that transaction (KIP-890). Batches of an already open transaction are not checked. A
+   * transaction marker is not checked either, but it may cancel the producer's pending
+   * verifications.
    */
   private ProducerStateManager.@Nullable Rejection checkTransaction(
       RecordBatch batch, Context context) {

@@ -147,7 +147,8 @@ public final class LogSegmentSlice {
   }
 
   /**
-   * Returns a sub-slice that takes over this slice's reference, so this slice must not be released.
+   * Returns a sub-slice that takes over this slice's reference to the segment. The caller must
+   * release the sub-slice instead of this slice.
    */
   public LogSegmentSlice subSlice(int from, int length) {
     return new LogSegmentSlice(view, segment, position + from, length);

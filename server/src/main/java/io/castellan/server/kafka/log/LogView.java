@@ -51,7 +51,7 @@ public final class LogView {
   private final Supplier<LogView> latestView;
 
   /**
-   * Takes a snapshot of a log. Runs on the log's lane, and there must be no staged appends.
+   * Takes a snapshot of a log. Runs on the log's lane, and no appends may be queued for writing.
    *
    * @param firstUnstableOffset the first offset of the earliest open transaction, or -1 if there is
    *     none
@@ -505,7 +505,10 @@ public final class LogView {
     return visible;
   }
 
-  /** Returns the matching leader epoch and its end offset (KIP-101), both -1 if unknown. */
+  /**
+   * Returns the largest known leader epoch at or below the given one, and its end offset (KIP-101).
+   * Both are -1 if unknown.
+   */
   public LeaderEpochFileCache.Entry endOffsetForEpoch(int epoch) {
     return LeaderEpochFileCache.endOffsetFor(leaderEpochs, epoch, logEndOffset);
   }

@@ -358,11 +358,11 @@ public final class PartitionLog {
   }
 
   /**
-   * Writes the staged appends and publishes them to readers.
+   * Writes the queued appends and makes them visible to readers.
    *
    * @throws StorageException if the write fails, in which case none of them is appended. If the
    *     disk {@linkplain StorageException#isFull is full}, the log is rolled back to its state
-   *     before the first staged append and remains usable
+   *     before the first queued append and remains usable
    */
   public void commit(long nowMs) {
     ownerCheck.run();
@@ -727,8 +727,8 @@ public final class PartitionLog {
   /**
    * Advances the cleaner offset after a compaction has finished.
    *
-   * @return false if the log was truncated or moved meanwhile, so that the range may hold different
-   *     records
+   * @return false if the log was truncated or moved during the compaction, so that the compacted
+   *     offset range may now hold different records
    */
   public boolean onCleaned(CompactionPassResult compaction) {
     prepareForChange();
@@ -773,8 +773,8 @@ public final class PartitionLog {
   public void truncateTo(long offset, long nowMs) {
     prepareForChange();
     if (offset >= offsets.logEndOffset) {
-      // No records need truncating, but drop any leader epoch without records: if this broker led
-      // without writing, the new leader may not know that epoch.
+      // No records need truncating, but still drop any leader epoch that has no records. If this
+      // broker was leader without appending anything, the new leader may not know that epoch.
       epochs.truncateFromEnd(offsets.logEndOffset);
       publish();
       return;

@@ -41,6 +41,6 @@ public interface PartitionLogEventListener {
    */
   void onRecordsLost(long fromOffset);
 
-  /** Reports that missing files were recreated. The owner must not call back into the log. */
+  /** Reports that missing files were recreated. The listener must not call back into the log. */
   void onRepaired();
 }

@@ -25,10 +25,9 @@ final class PartitionLogFlusher {
   private static final Logger log = LoggerFactory.getLogger(PartitionLogFlusher.class);
 
   /**
-   * Makes saves of the crash recovery checkpoint less frequent for a log with many producers: each
-   * multiple of this producer count adds one base interval of bytes between saves. The checkpoint
-   * contains all producer state, and this keeps its size at about 1% of the data appended between
-   * saves.
+   * For every this many producers in a log, the interval between saves of the crash recovery
+   * checkpoint grows by its base size. The checkpoint contains the state of all producers. The
+   * longer interval keeps its size at about 1% of the data appended between saves.
    */
   private static final int PRODUCERS_PER_MARK_INTERVAL = 300;
 
@@ -78,8 +77,8 @@ final class PartitionLogFlusher {
 
   /**
    * Finishes the active segment before a roll, which includes trimming its preallocated space. If
-   * all its records are already fsynced, the trim is fsynced too: a power loss could otherwise undo
-   * it, and recovery would not scan this segment.
+   * all its records are already fsynced, the trim is fsynced too. Recovery does not scan such a
+   * segment, so it would not notice if a power loss undid the trim.
    */
   void seal(LogSegment active, long endOffset, TopicConfig config) {
     active.seal();
@@ -118,8 +117,8 @@ final class PartitionLogFlusher {
       return false;
     }
     markedSegment = active.baseOffset();
-    // Update markedPosition even if writing the file fails, so that the next attempt waits until
-    // another intervalBytes have been appended.
+    // Record the segment position of this attempt even if saving the crash recovery starting point
+    // fails. The next attempt then waits until another intervalBytes have been appended.
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();

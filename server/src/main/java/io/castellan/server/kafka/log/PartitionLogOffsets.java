@@ -18,7 +18,10 @@ final class PartitionLogOffsets {
   /** The first dirty offset, or -1 if the log was never compacted. */
   long cleanerOffset = -1;
 
-  /** The number of truncations that removed records that readers may have seen. */
+  /**
+   * The number of truncations so far. Only truncations that removed records visible to readers are
+   * counted.
+   */
   int truncationCount;
 
   /**

@@ -300,9 +300,9 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns true if the segment has a batch that reaches the given offset and directly follows the
-   * previous batch. A batch that does not directly follow is ignored, because its base offset may
-   * be corrupt.
+   * Returns true if the segment has a batch that ends at or after the given offset. Only a batch
+   * whose offsets continue from the previous batch without a gap counts, because a gap may mean a
+   * corrupt base offset.
    */
   private boolean continuesPast(LogSegment segment, long offset) {
     SegmentBatchHeaderCursor cursor =
@@ -430,8 +430,8 @@ public final class PartitionLogRecovery {
         || !active.hasFiles()
         || !indexes.load(active.sizeInBytes())
         || txnIndexes.isIndexLost(active)
-        // Treat an index entry as corrupt if its offset is implausibly high. The saved offset plus
-        // the segment's size in bytes serves as a generous upper bound.
+        // Treat an index entry as corrupt if its offset is implausibly high. The upper bound is
+        // generous: the offset at which recovery resumes, plus the segment's size in bytes.
         || !indexes.allEntriesBelow(mark.offset() + active.sizeInBytes())
         || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
@@ -442,8 +442,8 @@ public final class PartitionLogRecovery {
     long end = -1;
     int epoch = LeaderEpochFileCache.UNDEFINED_EPOCH;
     try {
-      // Stop scanning batch headers at the checkpointed offset, because the file may hold only
-      // preallocated zeros beyond it.
+      // Stop scanning batch headers at the offset saved for crash recovery, because the file may
+      // hold only preallocated zeros beyond that offset.
       while (end < mark.offset() && cursor.next() && cursor.lastOffset() < mark.offset()) {
         end = cursor.lastOffset() + 1;
         epoch = cursor.leaderEpoch();
@@ -468,7 +468,8 @@ public final class PartitionLogRecovery {
    * @return the offset after the last batch
    */
   private long recoverSegments(int firstIndex, int endIndex) {
-    // Producer state is needed to find the transactions that the markers in these segments abort.
+    // Rebuild the producer state up to the first segment to scan. It is needed to find where the
+    // transaction of each abort marker started.
     ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
     LogSegment[] all = segments.toArray(new LogSegment[0]);
     new ProducerStateRebuilder(directory, all).rebuild(replayed, 0, all[firstIndex].baseOffset());
@@ -560,9 +561,9 @@ public final class PartitionLogRecovery {
 
   /**
    * Returns true if a power loss removed whole batches from the end of a segment, leaving an offset
-   * gap before the next segment. A gap below the log start offset is ignored. So is a gap that
-   * compaction may have left: one below the recovery point (Castellan) or below the cleaner offset
-   * (Apache Kafka).
+   * gap before the next segment. A gap below the log start offset is ignored. A gap that compaction
+   * may have left is ignored too: Castellan compacts only below the recovery point, and Apache
+   * Kafka's gaps lie below the cleaner offset.
    */
   private boolean isMissingTailBatches(int index, long end) {
     return checkpoints.hostCrashed

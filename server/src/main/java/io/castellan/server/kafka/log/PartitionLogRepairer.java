@@ -35,9 +35,9 @@ final class PartitionLogRepairer {
   private final Runnable publish;
 
   /**
-   * Creates a repair for one log.
+   * Creates a repairer for one log.
    *
-   * @param publish publishes the changed segment list to readers
+   * @param publish makes the changed segment list visible to readers
    */
   PartitionLogRepairer(
       PartitionLog partitionLog,
@@ -122,8 +122,8 @@ final class PartitionLogRepairer {
   private void copySegment(LogSegment segment, boolean missing) {
     long nextOffset = segments.endOffsetOf(segment, endOffset);
     if (segment.isDamaged() && segment == segments.active() && segment.baseOffset() < endOffset) {
-      // Roll first, because the repair may drop the last batch and the log end offset must not
-      // change.
+      // Roll a new segment before the repair. The repair may drop the last batch, and the new
+      // segment keeps the log end offset from moving back.
       segments.add(endOffset, config, segment.createdMs());
       publish.run();
     }

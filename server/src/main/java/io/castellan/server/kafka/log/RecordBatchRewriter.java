@@ -37,8 +37,8 @@ final class RecordBatchRewriter {
       while (entries.next()) {
         copyProducerState(entries, builder);
         reader.open(entries);
-        // Write at least one record even if the header alone exceeds the limit: a batch must not be
-        // empty.
+        // Write at least one record even if the batch header alone exceeds max.message.bytes,
+        // because a batch must not be empty.
         while ((builder.count() == 0 || builder.sizeInBytes() <= config.maxMessageBytes())
             && reader.next()) {
           builder.append(reader.record());

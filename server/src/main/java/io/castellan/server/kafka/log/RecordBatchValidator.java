@@ -62,7 +62,7 @@ final class RecordBatchValidator {
     return THREAD_LOCAL.get();
   }
 
-  /** Validates the readable bytes of a buffer. */
+  /** Validates the record batches in a buffer's readable bytes. */
   Result validate(ByteBuf buf, AppendOrigin origin, TopicConfig config, long nowMs) {
     records.wrap(buf);
     Result result = null;

@@ -28,8 +28,8 @@ final class SegmentFileCleanup {
   static List<Path> cleanUpAndListLogFiles(Path directory) {
     List<Path> files = list(directory);
     if (files.stream().noneMatch(SegmentFileCleanup::isLeftover)) {
-      // Fast path with a single directory listing, because a broker loads thousands of logs before
-      // it can serve requests.
+      // Fast path: with no leftover temporary files, one directory listing is enough. This matters
+      // because a broker loads thousands of logs before it can serve requests.
       return deleteOrphansAndListLogFiles(directory, files);
     }
     long lowestCleaned = Long.MAX_VALUE;

@@ -21,7 +21,9 @@ public final class SegmentFlushTask implements Runnable {
   private final List<Path> snapshots;
   private volatile boolean done;
 
-  /** Creates a task that takes over one reference to each segment. */
+  /**
+   * Creates a flush task. The caller must have retained each segment, and the task releases them.
+   */
   SegmentFlushTask(Path directory, List<LogSegment> segments, List<Path> snapshots) {
     this.directory = directory;
     this.segments = segments;

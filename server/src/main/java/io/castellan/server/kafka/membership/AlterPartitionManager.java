@@ -42,8 +42,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   static final String MIN_PROTOCOL_VERSION = "2.7-IV2";
 
   /**
-   * The delay before the partition leader is notified that the outcome of its ISR change is
-   * unknown, when AlterPartition got no usable response.
+   * When AlterPartition gets no usable response, wait this long before notifying the partition
+   * leader that the outcome of its ISR change is unknown.
    */
   private static final int RETRY_MS = 100;
 
@@ -253,7 +253,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
 
   private static Map<TopicPartition, AlterPartitionResult> parseResults(
       Map<TopicPartition, PendingChange> batch, AlterPartition.Response response) {
-    // Since version 2, topics are identified only by ID.
+    // Since AlterPartition version 2, topics are identified only by ID.
     Map<Uuid, String> names = new HashMap<>();
     batch.forEach((partition, pending) -> names.put(pending.topicId, partition.topic()));
     Map<TopicPartition, AlterPartitionResult> results = new LinkedHashMap<>();

@@ -195,7 +195,7 @@ public final class BrokerLifecycle implements AutoCloseable {
     return controllerClient;
   }
 
-  /** Returns the replication counters, to which the controller contributes. */
+  /** Returns the replication statistics, some of which the controller updates. */
   public PartitionReplicationStats replicationStats() {
     return replicationStats;
   }
@@ -329,7 +329,10 @@ public final class BrokerLifecycle implements AutoCloseable {
     }
   }
 
-  /** Starts a session's work: watches configs, registers the broker and checks for a controller. */
+  /**
+   * Runs at the start of each ZooKeeper session: watches configs, registers the broker and checks
+   * for a controller.
+   */
   private void startSession(Membership membership) {
     membership.configs.start(() -> register(membership));
   }
@@ -358,7 +361,8 @@ public final class BrokerLifecycle implements AutoCloseable {
    */
   private void onUnknownFeature(String reason) {
     if (joined.isDone()) {
-      // The uncaught exception stops the controller lane, which stops the broker process.
+      // This exception is deliberately left uncaught: it stops the controller lane, which stops the
+      // broker process.
       throw new IllegalStateException(reason);
     }
     failStart(reason);

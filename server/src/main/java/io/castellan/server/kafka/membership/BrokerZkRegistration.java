@@ -36,8 +36,8 @@ final class BrokerZkRegistration {
   private static final int POLL_INTERVAL_MS = 250;
 
   /**
-   * ZooKeeper's default tick time, which is added to the wait because ZooKeeper expires sessions
-   * only once per tick.
+   * ZooKeeper's default tick time. It is added to the time that the broker waits for an old session
+   * to expire, because ZooKeeper expires sessions only once per tick.
    */
   private static final int ZK_TICK_MS = 2_000;
 
@@ -57,10 +57,11 @@ final class BrokerZkRegistration {
   private boolean outdated;
 
   /**
-   * Creates the registration.
+   * Creates the object that registers this broker in ZooKeeper.
    *
    * @param contents supplies the znode's data for each write
-   * @param sessionTimeoutMs the assumed session timeout of a killed broker
+   * @param sessionTimeoutMs how long the session of a killed broker process is assumed to keep the
+   *     znode alive
    */
   BrokerZkRegistration(
       RetryingZkClient znodes,
@@ -94,7 +95,10 @@ final class BrokerZkRegistration {
         });
   }
 
-  /** Records an expired session of this process, whose leftover znode may be deleted. */
+  /**
+   * Records that a ZooKeeper session of this process has expired. If that session left a
+   * registration znode behind, the broker may delete it.
+   */
   void onExpired(long sessionId) {
     ownExpiredSessions.add(sessionId);
     registered = false;
@@ -109,8 +113,8 @@ final class BrokerZkRegistration {
    */
   void register(LongConsumer done, Consumer<String> onFailure) {
     if (pollTimer != null) {
-      // Cancel the timer with which an earlier registration attempt, in a session that has since
-      // expired, was waiting for the broker ID to become free.
+      // A registration attempt from an expired session may still be polling for the broker ID to
+      // become free. Cancel its timer.
       pollTimer.cancel();
     }
     String path = BrokerZnode.path(brokerId);
@@ -159,7 +163,7 @@ final class BrokerZkRegistration {
     }
   }
 
-  /** Checks which session owns the existing znode. */
+  /** Checks which ZooKeeper session owns the existing registration znode of this broker ID. */
   private void checkOwner(LongConsumer done, Consumer<String> onFailure) {
     String path = BrokerZnode.path(brokerId);
     znodes.exists(

@@ -36,7 +36,8 @@ public final class BrokerZkSessionStats {
       @Override
       public void onExpired() {
         expiries.increment();
-        // After an expiry the client establishes a new session, so the state is CONNECTING.
+        // After a session expires, the ZooKeeper client opens a new one, so the state is
+        // CONNECTING.
         state = "CONNECTING";
         listener.onExpired();
       }

@@ -81,8 +81,8 @@ final class ControlledShutdownRequester {
       done.run();
       return;
     }
-    // The attempt needs a timeout: if the whole cluster stops at once, there may be no controller
-    // left to respond.
+    // Give this controlled shutdown attempt a timeout. If the whole cluster stops at once, there
+    // may be no controller left to respond.
     timeout = lane.schedule(Math.max(MIN_TIMEOUT_MS, backoffMs), () -> retry("request timed out"));
     int attempt = attemptsLeft;
     controllerClient.withController(

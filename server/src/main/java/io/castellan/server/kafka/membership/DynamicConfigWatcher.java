@@ -267,9 +267,9 @@ final class DynamicConfigWatcher {
   }
 
   /**
-   * Removes the credentials and quotas of users that have no znode. The removal is applied at once
-   * instead of at the end of the config reload, where it could remove a user that was created again
-   * in the meantime.
+   * Removes the credentials and quotas of users that have no znode. The removal is published
+   * immediately. If it waited for the end of the config reload, it could remove a user that had
+   * been recreated in the meantime.
    */
   private void removeUsersExcept(List<String> znodeNames) {
     Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());

@@ -24,8 +24,9 @@ final class FinalizedFeatureWatcher {
   /**
    * Creates the watcher.
    *
-   * @param onUnsupported receives an error message if a finalized level is not supported; the
-   *     broker must then stop, because it could not read what others write
+   * @param onUnsupported receives an error message if this broker does not support a finalized
+   *     feature level; the broker must then stop, because it could not read the data that other
+   *     brokers write
    */
   FinalizedFeatureWatcher(
       RetryingZkClient znodes, Consumer<ClusterDelta> publish, Consumer<String> onUnsupported) {

@@ -66,8 +66,8 @@ final class KafkaZnodeVersionSelector {
   }
 
   /**
-   * Returns the inter-broker protocol version to assume if the {@code /feature} znode shows that
-   * the cluster has old brokers, or null if it does not.
+   * Returns the inter-broker protocol version to assume for a cluster whose {@code /feature} znode
+   * is in the old format or cannot be parsed. Otherwise returns null.
    */
   private static @Nullable String detectOldVersion(byte @Nullable [] data) {
     try {

@@ -39,8 +39,9 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
   private MisparsedZkChrootDetector() {}
 
   /**
-   * Returns the broker config with the ZooKeeper chroot under which the cluster is stored. Connects
-   * to ZooKeeper only if the chroot as written has extra characters, such as a trailing comment.
+   * Returns the broker config with the ZooKeeper chroot under which the cluster is actually stored.
+   * Connects to ZooKeeper only if the chroot in {@code zookeeper.connect} has extra characters,
+   * such as a trailing comment.
    *
    * @throws BrokerClusterJoinException if ZooKeeper does not respond within the connection timeout
    */
@@ -58,8 +59,8 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
               .clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
     // Use the chroot exactly as written in zookeeper.connect only if the cluster ID stored under it
-    // matches meta.properties. Otherwise it may be an unused cluster, left by an earlier start that
-    // failed on a cluster ID mismatch.
+    // matches meta.properties. If the IDs differ, that chroot may hold only unused metadata, left
+    // by an earlier startup that failed on the mismatch.
     String stored = config.storedClusterId();
     if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
       return config;

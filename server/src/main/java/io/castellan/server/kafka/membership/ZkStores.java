@@ -36,7 +36,8 @@ public final class ZkStores {
   /**
    * Creates the stores.
    *
-   * @param format the configured znode format, which applies until the cluster's is known
+   * @param format the configured znode format, which is used until the format that the cluster uses
+   *     has been determined
    * @param activeController returns the controller if it runs in this broker, otherwise null
    */
   ZkStores(
@@ -67,7 +68,7 @@ public final class ZkStores {
     return new ZkTopicAdmin(metadataCache, activeController, znodes, lane, format);
   }
 
-  /** Returns a writer for entity configs. */
+  /** Returns a writer for the dynamic configs of entities such as topics, brokers and users. */
   public ZkEntityConfigAdmin entityAdmin() {
     return new ZkEntityConfigAdmin(znodes, lane);
   }
@@ -79,8 +80,8 @@ public final class ZkStores {
   }
 
   /**
-   * Returns the ACL store. It does not read or watch the ACL znodes until {@code loadAndWatch()} is
-   * called.
+   * Returns the store of Kafka ACLs. The store starts reading and watching their znodes when its
+   * {@code loadAndWatch()} method is called.
    */
   public KafkaAclStore aclStore() {
     return aclStore;
@@ -145,13 +146,19 @@ public final class ZkStores {
     format = clusterFormat;
   }
 
-  /** Reloads the watched stores, whose watches were lost with the session. */
+  /**
+   * Reloads the ACLs and delegation tokens after the ZooKeeper session expired, because their
+   * watches were lost with the session.
+   */
   void onExpired() {
     aclStore.onExpired();
     tokenStore.onExpired();
   }
 
-  /** Passes a watch event to the stores, and returns whether one of them watches that path. */
+  /**
+   * Passes a watch event to the ACL store and the delegation token store, and returns whether
+   * either of them watches that path.
+   */
   boolean onEvent(String path) {
     return aclStore.onEvent(path) || tokenStore.onEvent(path);
   }

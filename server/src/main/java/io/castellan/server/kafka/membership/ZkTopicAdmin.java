@@ -118,8 +118,8 @@ public final class ZkTopicAdmin {
   }
 
   /**
-   * Creates a topic. Its config is written before its assignment, which is what makes the topic
-   * exist.
+   * Creates a topic. The config znode is written first, because the topic exists as soon as its
+   * replica assignment is written.
    *
    * @param replicas the replica assignment by partition
    * @param done receives {@code NONE}, {@code TOPIC_ALREADY_EXISTS} or the error of a failed write
@@ -220,8 +220,8 @@ public final class ZkTopicAdmin {
   }
 
   /**
-   * Checks whether the existing topic was created by this same request, retried after its response
-   * was lost.
+   * Checks whether this request created the existing topic itself. That happens if the ZooKeeper
+   * write was retried after its response was lost.
    */
   private void resolveConflict(String topic, TopicZnode znode, Consumer<ErrorCode> done) {
     znodes.read(
@@ -235,9 +235,9 @@ public final class ZkTopicAdmin {
   }
 
   /**
-   * Returns whether the topic is being deleted, so that it may be hidden while its name is still
-   * taken. Must be called on the controller lane, for example in a condition of {@link
-   * MetadataCache#awaitImage}.
+   * Returns whether the topic is being deleted. Such a topic may already be absent from the
+   * metadata although its name cannot be reused yet. Must be called on the controller lane, for
+   * example in a condition of {@link MetadataCache#awaitImage}.
    */
   public boolean isMarkedForDeletion(String topic) {
     ControllerDriver driver = activeController.get();

@@ -1,7 +1,7 @@
 /**
- * What every broker does as a member of its cluster, on the controller lane: it keeps a ZooKeeper
- * session, registers, watches dynamic configs, takes part in controller elections and sends
- * requests to the controller.
+ * Keeps a broker in its cluster. Each broker holds a ZooKeeper session, registers itself, watches
+ * dynamic configs, takes part in controller elections and sends requests to the controller. This
+ * work runs on the controller lane.
  *
  * <p>{@link io.castellan.server.kafka.membership.BrokerLifecycle} is the entry point. It creates
  * the {@link io.castellan.server.kafka.membership.MetadataCache}, {@link

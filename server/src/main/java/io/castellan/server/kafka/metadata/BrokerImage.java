@@ -41,7 +41,10 @@ public record BrokerImage(
     return null;
   }
 
-  /** Returns the endpoint of a listener, else that of the fallback listener, or null. */
+  /**
+   * Returns the broker's endpoint for a listener. If there is none, returns its endpoint for the
+   * fallback listener, or null if that is missing too.
+   */
   public @Nullable BrokerEndpoint endpoint(String listener, String fallbackListener) {
     BrokerEndpoint found = endpoint(listener);
     return found == null ? endpoint(fallbackListener) : found;

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 
 /**
  * The cluster-wide features that an operator can finalize once all brokers support them (KIP-584).
- * Apache Kafka has these features only in KRaft mode, so its brokers cannot join a cluster that
- * uses one.
+ * Apache Kafka has these features only in KRaft mode, so an Apache Kafka broker cannot join a
+ * cluster in which one of them is finalized.
  */
 public final class ClusterFeatures {
   /**

@@ -118,7 +118,8 @@ public final class BrokerPrometheusMetrics {
   }
 
   /**
-   * Adds the group metrics, with offsets and lag under the names that the common lag exporter uses.
+   * Adds the group metrics. Offsets and lag use the metric names that Kafka consumer lag exporters
+   * commonly use.
    */
   private static void addGroups(PrometheusTextWriter text, GroupMetricsSnapshot groups) {
     text.gauge(

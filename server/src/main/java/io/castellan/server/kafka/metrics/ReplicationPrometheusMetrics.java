@@ -17,7 +17,7 @@ final class ReplicationPrometheusMetrics {
   private ReplicationPrometheusMetrics() {}
 
   /**
-   * Adds the metrics.
+   * Adds the replication metrics.
    *
    * @param partitions all partitions on this broker
    * @param sentBytes the bytes sent to followers

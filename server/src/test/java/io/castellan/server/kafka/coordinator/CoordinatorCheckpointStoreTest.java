@@ -163,7 +163,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void restoreDoesNotCreateFile() {
+  void restoringFromMissingCheckpointFileDoesNotCreateIt() {
     try (CoordinatorCheckpointStore checkpoints = open()) {
       assertEquals(0, checkpoints.restore(PARTITION, this::onRecord));
     }

@@ -76,7 +76,7 @@ class CoordinatorLeadershipListenerTest {
   }
 
   @Test
-  void resignsOnStorageErrorUntilElectedAgain() {
+  void coordinatorResignsOnStorageErrorAndResumesWhenElectedAgain() {
     host.outcome = ErrorCode.KAFKA_STORAGE_ERROR;
     assertEquals(ErrorCode.NOT_COORDINATOR, applyLeaderAndIsr(OTHER_BROKER, 6));
     host.outcome = ErrorCode.NONE;

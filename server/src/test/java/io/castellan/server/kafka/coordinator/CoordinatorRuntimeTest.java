@@ -196,7 +196,7 @@ class CoordinatorRuntimeTest {
 
   /** The checkpoint is delayed so that other shards, whose clients are waiting, can load first. */
   @Test
-  void checkpointsLongLogOneMinuteAfterLoad() {
+  void coordinatorStartsCheckpointOneMinuteAfterLoadingLargeLog() {
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
     for (int i = 0; i < CoordinatorCheckpointStore.RECORDS_PER_ROUND; i++) {
       batch.append(1, bytes("a"), bytes("1"));
@@ -323,8 +323,8 @@ class CoordinatorRuntimeTest {
   }
 
   /**
-   * Compaction keeps only the record with the higher offset, and the replayed state must not depend
-   * on compaction.
+   * Of two records with the same key, compaction keeps only the one with the higher offset. Replay
+   * must give the same state whether or not the log has been compacted.
    */
   @Test
   void recordWithHigherOffsetWinsRegardlessOfTransactionCommitOrder() {
@@ -407,8 +407,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void taskWithManyResponsesSendsThemFromLaneThreadInsteadOfCallingThread()
-      throws InterruptedException {
+  void largeSetOfResponsesIsSentFromLaneInsteadOfCallingThread() throws InterruptedException {
     lead(0, 1);
     Lane lane = lanes.all().get(0);
     lane.start();

@@ -38,7 +38,10 @@ final class FakeCoordinatorLog implements CoordinatorLog {
     appends.add(whenCommitted);
   }
 
-  /** Reads the log, counting each batch as one offset. */
+  /**
+   * Passes the batches from {@code fromOffset} on to the sink. In this fake log, a batch's offset
+   * is simply its index, however many records it has.
+   */
   @Override
   public ErrorCode read(int partition, long fromOffset, FetchIsolation until, BatchSink sink) {
     readFrom = fromOffset;

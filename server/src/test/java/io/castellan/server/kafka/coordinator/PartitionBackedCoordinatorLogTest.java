@@ -65,7 +65,7 @@ class PartitionBackedCoordinatorLogTest {
   }
 
   @Test
-  void lastOffsetBeyondLogEndIsStorageError() throws IOException {
+  void readReturnsStorageErrorIfBatchClaimsOffsetBeyondLogEnd() throws IOException {
     corruptFirstBatch(LAST_OFFSET_DELTA_POSITION, (byte) 1);
     read(ErrorCode.KAFKA_STORAGE_ERROR);
   }

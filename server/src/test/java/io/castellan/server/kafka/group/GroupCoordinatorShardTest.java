@@ -267,7 +267,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void expiresMembersWhenShardTimerFires() {
+  void coordinatorTimerRemovesMemberWhoseSessionTimedOut() {
     ClassicJoinGroupResult joined = join("g");
     sync("g", joined);
     advanceTime(101);

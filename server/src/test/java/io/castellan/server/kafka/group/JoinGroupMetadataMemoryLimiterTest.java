@@ -91,25 +91,25 @@ class JoinGroupMetadataMemoryLimiterTest {
   }
 
   @Test
-  void rejoinWithSmallerMetadataFreesBudget() {
+  void rejoinWithSmallerMetadataFreesReservedMemory() {
     assertEquals(ErrorCode.NONE, join(firstShard, "a", largeMemberId, 10).error());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
-  void leaveGroupFreesBudget() {
+  void leaveGroupFreesMemoryReservedForMemberMetadata() {
     firstShard.classic().leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorEffects());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
-  void sessionExpirationFreesBudget() {
+  void memberSessionExpiryFreesMemoryReservedForItsMetadata() {
     firstShard.onTime(SESSION_MS + 1, new CoordinatorEffects());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
-  void unloadingTheShardFreesTheBudget() {
+  void unloadingCoordinatorShardFreesMemoryReservedForMemberMetadata() {
     firstShard.onUnloaded(0, new CoordinatorEffects());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }

@@ -93,7 +93,7 @@ class OffsetCommitRecordReplayerTest {
   }
 
   @Test
-  void tombstoneRemovesOffsetAndGroupsReuseOneTopicPartitionObject() {
+  void tombstoneRemovesOffsetAndReplaySharesTopicPartitionInstancesAcrossGroups() {
     replay(OffsetCommitRecordSerde.key("a", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("b", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("c", PARTITION), value(3, ""));

@@ -79,7 +79,7 @@ final class KafkaApiAuthorizationTest {
    * operators look for a lost topic instead of a missing ACL.
    */
   @Test
-  void unauthorizedTopicIdGetsAuthorizationErrorWithoutName() throws Exception {
+  void authorizationErrorForTopicIdDoesNotRevealTopicName() throws Exception {
     CreateTopics.Response created =
         harness.call(
             ApiKey.CREATE_TOPICS,

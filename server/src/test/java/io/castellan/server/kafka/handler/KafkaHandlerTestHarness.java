@@ -115,7 +115,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
     return new AlterConfigsResource(type, name, List.of(ops));
   }
 
-  /** Fails if the response sets a field that its version lacks. */
+  /** Encoding fails if the response sets a field that does not exist in this API version. */
   static <R extends Record> void assertEncodable(
       KafkaApiHandlerBinding<?, R> binding, int version, R response) {
     ByteBuf wire = Unpooled.buffer();
@@ -190,7 +190,10 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
         null);
   }
 
-  /** Returns the encoded size of a response. Fails if it sets a field that its version lacks. */
+  /**
+   * Returns the encoded size of a response. Fails if the response sets a field that does not exist
+   * in the given API version.
+   */
   private <R extends Record> int encodedSize(Class<R> type, int version, R response) {
     ByteBuf buffer = Unpooled.buffer();
     try {

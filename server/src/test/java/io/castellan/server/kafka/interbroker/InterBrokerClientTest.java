@@ -204,7 +204,7 @@ class InterBrokerClientTest {
   }
 
   @Test
-  void includesAddressWhenBrokerIsUnreachable() throws Exception {
+  void errorNamesAddressOfUnreachableBroker() throws Exception {
     int closedPort = peer.getLocalPort();
     peer.close();
     assertTrue(

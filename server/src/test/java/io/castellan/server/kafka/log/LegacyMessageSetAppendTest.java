@@ -192,7 +192,7 @@ class LegacyMessageSetAppendTest {
   }
 
   @Test
-  void malformedMessageSetIsRejectedOrAppendedWithoutException() throws Exception {
+  void appendingRandomlyCorruptedMessageSetNeverThrows() throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     List<CompressionType> codecs =

@@ -40,7 +40,7 @@ class MalformedRecordBatchAppendTest {
         "cleanup.policy=compact",
         "segment.bytes=2000"
       })
-  void malformedBatchIsRejectedOrAppendedWithoutException(String setting) throws Exception {
+  void appendingMalformedBatchNeverThrows(String setting) throws Exception {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     String[] keyAndValue = setting.split("=", 2);

@@ -84,7 +84,9 @@ class PartitionLogCrashConsistencyTest {
 
   private static final int STEPS = Integer.getInteger("castellan.crash.steps", 30);
 
-  /** On average, one in this many crash points is tested. */
+  /**
+   * The sampling interval: on average, the test checks one out of this many possible crash points.
+   */
   private static final int SAMPLE_INTERVAL = Integer.getInteger("castellan.crash.every", 4);
 
   /** The leader epoch used for appends after recovery. */
@@ -300,7 +302,10 @@ class PartitionLogCrashConsistencyTest {
     delete(work);
   }
 
-  /** Crashes the recovery itself at random points and verifies the next recovery. */
+  /**
+   * Simulates crashes at random points during log recovery, and verifies that the next recovery
+   * still succeeds.
+   */
   private void verifyCrashDuringRecovery(
       Path crashedDirectory,
       TopicConfig config,

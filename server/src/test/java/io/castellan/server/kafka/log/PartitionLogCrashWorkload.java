@@ -49,8 +49,8 @@ final class PartitionLogCrashWorkload {
       Map<Long, Integer> sequences) {}
 
   /**
-   * The kinds of workload step. Repeating a step in the list passed to {@code run} makes it more
-   * likely.
+   * The kinds of step in the random workload. A step that appears several times in the list passed
+   * to {@code run} is chosen more often.
    */
   enum Step {
     APPEND,
@@ -270,9 +270,9 @@ final class PartitionLogCrashWorkload {
   }
 
   /**
-   * Returns true if every producer still has a data record in the log. If one has none, a
-   * truncation loses its sequence number and the log rejects its next batch, as Apache Kafka's
-   * does.
+   * Returns true if every producer still has a data record in the log. Truncation loses the
+   * sequence number of a producer that has none, and the log then rejects that producer's next
+   * batch, as in Apache Kafka.
    */
   private boolean allProducersHaveRecords() {
     return sequences.keySet().stream()

@@ -117,7 +117,7 @@ class PartitionLogRecoveryTest {
    * offset gap below the cleaner offset for data loss.
    */
   @Test
-  void keepsOffsetGapBelowCleanerOffset() throws Exception {
+  void recoveryDoesNotTruncateAtOffsetGapInAlreadyCompactedPartOfLog() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       removeLastBatchOfFirstSegment(test);
       test.log.closeWithoutFlush();
@@ -130,7 +130,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void keepsOffsetGapBelowLogStartOffset() throws Exception {
+  void recoveryDoesNotTruncateAtOffsetGapBelowLogStartOffset() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       removeLastBatchOfFirstSegment(test);
       test.log.closeWithoutFlush();
@@ -180,9 +180,9 @@ class PartitionLogRecoveryTest {
         try {
           test.crash();
           List<String> remaining = test.readAll();
-          // Recovery may drop records but must never add any. The records that remain are intact,
-          // because the CRC covers their content. At most an offset has changed, which recovery
-          // accepts only if the offsets still ascend.
+          // Recovery may drop records but must never add any. The CRC guarantees that the remaining
+          // records are intact. The CRC does not cover a batch's base offset, so recovery accepts a
+          // corrupt base offset as long as the offsets still ascend.
           assertTrue(remaining.size() <= all.size(), "seed " + seed);
           if (remaining.size() < all.size()) {
             truncated++;
@@ -241,7 +241,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void recoverySkipsCheckpointedBatchesInPreallocatedSegment() throws Exception {
+  void recoveryDoesNotRescanBatchesBelowCheckpointInPreallocatedSegment() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.appendValues(PartitionLogFixture.NOW, "a");
@@ -322,7 +322,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void corruptionInMiddleFailsRecoveryWithFileAndPosition() throws Exception {
+  void corruptionInMiddleOfSegmentFailsRecoveryWithErrorNamingFileAndPosition() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       for (int i = 0; i < 5; i++) {
         test.appendValues(PartitionLogFixture.NOW, "value " + i);
@@ -550,7 +550,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void truncatedEmptyLeaderEpochDoesNotReappearAfterCrash() throws Exception {
+  void leaderEpochWithoutRecordsStaysRemovedAfterTruncationAndCrash() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "one"), 5);
       test.log.becomeLeader(7);

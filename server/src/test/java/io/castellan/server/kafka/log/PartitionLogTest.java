@@ -386,7 +386,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void listsSegmentOffsetsByModificationTime() throws Exception {
+  void listsBaseOffsetsOfSegmentsLastModifiedByGivenTimestamp() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "1000")) {
       for (int i = 0; i < 3; i++) {
         test.appendValues(1, "x".repeat(700));
@@ -482,7 +482,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void followerKeepsOffsetsAndEpochsAndIgnoresPartialBatch() throws Exception {
+  void followerAppendPreservesLeadersOffsetsAndEpochsAndIgnoresPartialBatch() throws Exception {
     try (PartitionLogFixture leader =
             PartitionLogFixture.create(root.resolve("a"), "segment.bytes", "700");
         PartitionLogFixture follower =
@@ -540,7 +540,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void newLeaderDetectsHighWatermarkBehindEpochStart() throws Exception {
+  void newLeaderDetectsThatHighWatermarkIsBelowItsEpochStartOffset() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a", "b"), 1);
       // Leave the high watermark behind the log end, as on a follower that is about to become

@@ -37,7 +37,7 @@ class PostRecoveryCorruptionDetectionTest {
   private final List<Long> losses = new ArrayList<>();
 
   @Test
-  void readBeforeBackgroundCheckNeverReturnsCorruptBatch() throws Exception {
+  void corruptBatchIsNotServedEvenBeforeBackgroundCrcCheckReachesIt() throws Exception {
     try (PartitionLogFixture test = crashWithCorruptBatch(2)) {
       LogView view = test.log.view();
       assertNull(
@@ -55,7 +55,8 @@ class PostRecoveryCorruptionDetectionTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 4})
-  void backgroundCheckRemovesCorruptBatchAndKeepsLaterWrites(int corruptIndex) throws Exception {
+  void batchThatFailsBackgroundCrcCheckIsRemovedAndLaterRecordsAreKept(int corruptIndex)
+      throws Exception {
     try (PartitionLogFixture test = crashWithCorruptBatch(corruptIndex)) {
       assertEquals(5, test.appendValues(PartitionLogFixture.NOW, "f"));
       test.log.flush();
@@ -114,7 +115,7 @@ class PostRecoveryCorruptionDetectionTest {
   }
 
   @Test
-  void readsVersion0OfFileThatStoresWhereCrashRecoveryStarts() throws Exception {
+  void readsVersion0OfMidSegmentRecoveryPointFile() throws Exception {
     Files.write(
         root.resolve(MidSegmentRecoveryPointFile.FILE),
         HexFormat.of()

@@ -227,7 +227,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void loadsUserConfigsBeforeJoining() throws Exception {
+  void loadsScramCredentialsBeforeBrokerJoinsCluster() throws Exception {
     joinedBroker("");
     put("/config/users/alice%20b", "{\"version\":1,\"config\":{\"SCRAM-SHA-256\":\"salt=\"}}");
     BrokerLifecycle starting = newBroker("");
@@ -286,7 +286,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void registersImmediatelyAfterKillUsingStoredSessionCredentials() throws Exception {
+  void restartedBrokerClosesItsOldZooKeeperSessionAndRegistersImmediately() throws Exception {
     joinedBroker("");
     Path session = dir.resolve("session");
     Path copy = dir.resolve("copy");

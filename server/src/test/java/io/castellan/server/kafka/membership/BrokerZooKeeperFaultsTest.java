@@ -64,7 +64,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void removesUserWhoseZnodeWasDeletedBetweenSessions() throws Exception {
+  void removesUserWhoseConfigZnodeIsGoneAfterSessionExpiry() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     Map<String, String> credential = Map.of("SCRAM-SHA-256", "credential");
     for (String user : List.of("deleted", "CN%3Dkept", "unparsable")) {
@@ -168,8 +168,8 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   /**
-   * Simulates a restore from backup: replaces a parent znode that has one notification with an
-   * empty one, which resets its sequence numbers, and expires the broker's session.
+   * Simulates a ZooKeeper restore from backup. Deletes a parent znode with its single notification
+   * and recreates it empty, which resets the sequence numbers. Then expires the broker's session.
    */
   private void resetSequence(String parent, String prefix) throws Exception {
     delete(prefix + "0000000000");

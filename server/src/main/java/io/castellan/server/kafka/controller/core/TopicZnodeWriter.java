@@ -35,8 +35,9 @@ final class TopicZnodeWriter {
   }
 
   /**
-   * Handles a completed write. The caller must apply the returned assignments before it calls
-   * {@link #writePending}, or the old ones would be written back.
+   * Handles a completed write of a topic's znode. The caller must apply the returned replica
+   * assignments before it calls {@link #writePending}, or the old assignments would be written
+   * back.
    *
    * @param version the znode's new data version, or -1 after a version conflict
    * @return the assignments that were stored

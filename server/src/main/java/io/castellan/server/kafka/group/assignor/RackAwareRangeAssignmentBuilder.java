@@ -35,7 +35,7 @@ final class RackAwareRangeAssignmentBuilder {
   private final MemberLoad[] assignees;
   private final int minQuota;
 
-  /** The number of members that may still get one partition more than the minimum quota. */
+  /** The number of members that may still get one partition more than the even share. */
   private int extraPartitions;
 
   private static final class MemberLoad {
@@ -57,8 +57,8 @@ final class RackAwareRangeAssignmentBuilder {
 
     /**
      * The partitions assigned to this rack's members, keyed by each partition's set of preferred
-     * racks. Partitions with the same key are interchangeable, so the builder tries to move only
-     * one per key when it needs to free a member.
+     * racks. Partitions with the same key are interchangeable. To make space on a member, it is
+     * therefore enough to try moving one partition per key.
      */
     final Map<Set<String>, Deque<Integer>> partitionsByRacks = new LinkedHashMap<>();
 
@@ -114,8 +114,8 @@ final class RackAwareRangeAssignmentBuilder {
         ownerIds,
         (partition, owner) ->
             owner.rack.name != null && preferredRacks.get(partition).contains(owner.rack.name));
-    // The racks found to have no room for another partition. They are skipped until the assignment
-    // changes.
+    // The racks whose members cannot take another partition. These racks are skipped until the
+    // assignment changes.
     Set<Rack> tried = new HashSet<>();
     for (int partition = 0; partition < assignees.length; partition++) {
       if (assignees[partition] == null && assignRackLocal(partition, tried)) {

@@ -38,8 +38,8 @@ public final class SubscribedTopicMetadata {
   }
 
   /**
-   * Returns the preferred racks of each partition number N: the racks that host partition N of the
-   * largest number of the given topics. The order is deterministic.
+   * Returns the preferred racks for each partition number. A rack is preferred for number N if no
+   * other rack hosts partition N of more of the given topics. The order is deterministic.
    *
    * @param copartitioned topics with equal partition counts
    */

@@ -83,7 +83,7 @@ public interface Group {
    */
   long wakeAtMs();
 
-  /** Processes the deadlines that have passed. */
+  /** Handles the group's timeouts that have expired. */
   void onTime(long nowMs, CoordinatorEffects out);
 
   /**

@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 public final class GroupAppendErrorMapper {
   private GroupAppendErrorMapper() {}
 
-  /** Returns the error for an offset commit. */
+  /** Maps a log append error to the error for an offset commit. */
   public static ErrorCode forOffsetCommit(ErrorCode appendError) {
     return switch (appendError) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_FETCH_SIZE ->
@@ -19,7 +19,7 @@ public final class GroupAppendErrorMapper {
     };
   }
 
-  /** Returns the error for a member of a classic group. */
+  /** Maps a log append error to the error for a member of a classic group. */
   public static ErrorCode forClassicGroup(ErrorCode appendError) {
     return switch (appendError) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_FETCH_SIZE ->
@@ -30,8 +30,9 @@ public final class GroupAppendErrorMapper {
   }
 
   /**
-   * Returns the error for a member of a consumer, share or streams group. After a timeout the
-   * member retries its request.
+   * Maps a log append error to the error for a member of a consumer, share or streams group. An
+   * append timeout becomes {@code COORDINATOR_NOT_AVAILABLE}, so that the member retries its
+   * request.
    */
   public static ErrorCode forModernGroup(ErrorCode appendError) {
     return switch (appendError) {

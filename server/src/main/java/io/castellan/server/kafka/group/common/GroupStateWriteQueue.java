@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * assignment epoch and recomputes the target assignment.
  */
 public final class GroupStateWriteQueue {
-  /** The maximum batch size, well below the topic's default max.message.bytes of 1 MiB. */
+  /**
+   * The maximum size of a record batch written to {@code __consumer_offsets}, well below the
+   * topic's default max.message.bytes of 1 MiB.
+   */
   private static final int MAX_BATCH_BYTES = 512 * 1024;
 
   private record Change(CoordinatorRecord record, Undo undo) {}
@@ -61,11 +64,16 @@ public final class GroupStateWriteQueue {
 
   /** Updates the target assignment if an update is due. */
   public interface AssignmentUpdater {
-    /** Runs after the operations of a batch have applied their changes and before they respond. */
+    /**
+     * Updates the group's assignment if that is due. Runs after a batch of group operations has
+     * changed the group's state and before their responses are sent.
+     */
     void run(long nowMs);
   }
 
-  /** A callback that runs after each log write of the group, outside any operation. */
+  /**
+   * A callback that runs after each log write of the group. It is not part of any group operation.
+   */
   public interface WriteCallback {
     /** Called after a log write completes. The group's next write may already be in flight. */
     void run(long nowMs, CoordinatorEffects out);
@@ -195,8 +203,8 @@ public final class GroupStateWriteQueue {
             processBatch(nowMs, next);
           }
           if (closeError == null) {
-            // Skip the afterWrite callback once the write queue is closed, because the group may
-            // have moved to another coordinator.
+            // Run the afterWrite callback only while the write queue is open. Once the queue is
+            // closed, the group may have moved to another coordinator.
             afterWrite.run(nowMs, next);
           }
         });
@@ -230,8 +238,8 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Replaces the group in the log by writing its tombstones and the records of the group that
-   * succeeds it. The queue must be idle, and new operations wait during the write.
+   * Replaces this group with another group in the log, by writing this group's tombstones and the
+   * new group's records. The write queue must be idle, and new operations wait during the write.
    *
    * @param whenWritten runs once the records are committed, and must close the queue
    * @param repairRecords the records that restore this group in the log if the write fails

@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogBackedGroupStateMap<K, V> {
 
-  /** Converts a row to its log record. */
+  /** Converts a map entry to its log record. */
   public interface RowSerializer<K, V> {
-    /** Returns the record for a row, or its tombstone if the value is null. */
+    /** Returns the log record for a map entry, or its tombstone if the value is null. */
     CoordinatorRecord record(K key, @Nullable V value);
   }
 
-  /** Observes a table in order to maintain derived indexes. */
+  /** A listener for changes to the map's entries, used to keep derived indexes up to date. */
   public interface ChangeListener<K, V> {
-    /** Called on every row change, including replay and rollback. */
+    /** Called whenever a map entry changes, including during log replay and rollback. */
     void onChange(K key, @Nullable V before, @Nullable V after);
   }
 
@@ -35,12 +35,12 @@ public final class LogBackedGroupStateMap<K, V> {
   private final ChangeListener<K, V> listener;
   private final Map<K, V> rows = new HashMap<>();
 
-  /** Creates an empty table without a listener. */
+  /** Creates an empty map without a change listener. */
   public LogBackedGroupStateMap(GroupStateWriteQueue writeQueue, RowSerializer<K, V> serializer) {
     this(writeQueue, serializer, (key, before, after) -> {});
   }
 
-  /** Creates an empty table. */
+  /** Creates an empty map that reports its changes to the listener. */
   public LogBackedGroupStateMap(
       GroupStateWriteQueue writeQueue,
       RowSerializer<K, V> serializer,
@@ -50,17 +50,17 @@ public final class LogBackedGroupStateMap<K, V> {
     this.listener = listener;
   }
 
-  /** Returns the row's value, or null. */
+  /** Returns the value of a key, or null. */
   public @Nullable V get(K key) {
     return rows.get(key);
   }
 
-  /** Returns an unmodifiable live view of all rows. */
+  /** Returns an unmodifiable live view of all entries. */
   public Map<K, V> rows() {
     return Collections.unmodifiableMap(rows);
   }
 
-  /** Returns whether the table has no rows. */
+  /** Returns whether the map has no entries. */
   public boolean isEmpty() {
     return rows.isEmpty();
   }
@@ -99,14 +99,14 @@ public final class LogBackedGroupStateMap<K, V> {
     listener.onChange(key, before, value);
   }
 
-  /** Returns the log records of all rows. */
+  /** Returns a log record for each entry of the map. */
   public List<CoordinatorRecord> records() {
     List<CoordinatorRecord> records = new ArrayList<>();
     rows.forEach((key, value) -> records.add(serializer.record(key, value)));
     return records;
   }
 
-  /** Returns the tombstones of all rows. */
+  /** Returns a tombstone for each entry of the map. */
   public List<CoordinatorRecord> tombstones() {
     List<CoordinatorRecord> tombstones = new ArrayList<>();
     rows.keySet().forEach(key -> tombstones.add(serializer.record(key, null)));

@@ -10,7 +10,8 @@ package io.castellan.server.kafka.group.common;
 public record MemberHeartbeatConfig(int sessionTimeoutMs, int heartbeatIntervalMs) {
 
   /**
-   * Looks up the config by group id. Called on every heartbeat, so config changes need no restart.
+   * Looks up a group's session timeout and heartbeat interval. Called on every heartbeat, so config
+   * changes need no restart.
    */
   public interface Lookup {
     /** Returns the config for a group id, whether or not the group exists. */

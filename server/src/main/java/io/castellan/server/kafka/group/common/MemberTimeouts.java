@@ -17,7 +17,7 @@ public final class MemberTimeouts {
   /** The delay before retrying the removal of a member after the write failed. */
   private static final int RETRY_MS = 1000;
 
-  /** A member's current assignment. Implementations have value equality. */
+  /** A member's current assignment. Implementations must compare by value in {@code equals}. */
   public interface Assignment {
     /** Returns whether the member has partitions or tasks that it has yet to revoke. */
     boolean awaitsRevocation();
@@ -121,9 +121,9 @@ public final class MemberTimeouts {
   // ---- failed writes ----
 
   /**
-   * Retries the removal of a member after the removal was rolled back. The member gets a short
-   * session timeout, unless it has renewed its session. Otherwise a member that sends no more
-   * heartbeats would stay in the group forever.
+   * Schedules another attempt to remove a member whose removal was rolled back. Unless the member
+   * has renewed its session, it gets a short session timeout. Without this, a member that sends no
+   * more heartbeats would stay in the group forever.
    */
   public void scheduleRemovalRetry(String memberId, long nowMs) {
     sessions.setIfAbsent(memberId, nowMs + RETRY_MS);

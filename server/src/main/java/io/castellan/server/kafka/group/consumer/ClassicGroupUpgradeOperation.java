@@ -43,11 +43,12 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
   }
 
   /**
-   * Creates the upgrade operation for a classic group.
+   * Creates the operation that upgrades a classic group to a consumer group.
    *
    * @param onFailure restores the classic group
    * @return null if a subscription or assignment cannot be parsed, or if an assignment has user
-   *     data, because such an assignor cannot be replaced by a server-side one
+   *     data, because a client-side assignor that relies on user data cannot be replaced by a
+   *     server-side one
    */
   static @Nullable ClassicGroupUpgradeOperation of(
       PersistedClassicGroup group,

@@ -120,8 +120,8 @@ public final class ClassicMemberAdapter {
   }
 
   /**
-   * Handles a Heartbeat request. Returns REBALANCE_IN_PROGRESS when the member can take its next
-   * reconciliation step.
+   * Handles a classic member's Heartbeat request. Returns REBALANCE_IN_PROGRESS, which makes the
+   * member rejoin, when it can take the next step towards its target assignment.
    */
   public ErrorCode heartbeat(
       String memberId, @Nullable String instanceId, int generation, long nowMs) {

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes derived from a consumer group's tables, so that a heartbeat need not scan all members:
- * partition owners, static members and subscription counts. Owned by its group.
+ * Indexes over a consumer group's state, so that a heartbeat need not scan all members: partition
+ * owners, static members and subscription counts. Owned by its group.
  */
 final class ConsumerGroupMemberIndex {
   private final Map<TopicIdPartition, String> partitionOwners = new HashMap<>();
@@ -79,7 +79,7 @@ final class ConsumerGroupMemberIndex {
     }
   }
 
-  /** Returns whether no other member holds the partition. */
+  /** Returns whether the partition is unowned or is held by the given member. */
   boolean isFree(TopicIdPartition partition, String forMember) {
     String owner = partitionOwners.get(partition);
     return owner == null || owner.equals(forMember);

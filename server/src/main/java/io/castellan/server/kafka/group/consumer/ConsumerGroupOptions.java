@@ -22,7 +22,10 @@ public record ConsumerGroupOptions(
     int regexRefreshMs,
     List<ServerSideAssignor> assignors,
     MigrationPolicy migration) {
-  /** Selects an assignment interval of one millisecond per member, up to one second. */
+  /**
+   * A special value for the assignment interval, which means one millisecond per group member, up
+   * to one second.
+   */
   public static final int INTERVAL_BY_GROUP_SIZE = -1;
 
   /**

@@ -46,8 +46,8 @@ record ConsumerMemberAssignment(
   }
 
   /**
-   * Returns the same assigned partitions at a new epoch, for a static member that leaves
-   * temporarily or rejoins.
+   * Returns a copy of this assignment with the same assigned partitions and a new member epoch.
+   * Used when a static member leaves temporarily or rejoins.
    */
   ConsumerMemberAssignment withEpoch(int newEpoch) {
     return new ConsumerMemberAssignment(

@@ -16,9 +16,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a consumer group's subscribed regular expressions resolved. A new expression is resolved
- * immediately. After a metadata change all expressions are refreshed together, at most every few
- * seconds, so that new topics cause a single rebalance. Owned by its group.
+ * Keeps track of the topics that match a consumer group's subscribed regular expressions. A new
+ * expression is matched immediately. After a metadata change all expressions are matched again
+ * together, at most every few seconds, so that new topics cause a single rebalance. Owned by its
+ * group.
  */
 final class RegexSubscriptions {
   /**
@@ -28,8 +29,9 @@ final class RegexSubscriptions {
   private static final int METADATA_CHANGE_DELAY_MS = 10_000;
 
   /**
-   * The maximum number of distinct expressions per group. Members normally share one subscription,
-   * and each expression costs a scan of all topics and a record of the matches.
+   * The maximum number of distinct subscribed regular expressions per group. Members normally share
+   * one subscription. Each expression requires a scan of all topics and a log record that lists the
+   * matches.
    */
   private static final int MAX_REGEXES = 200;
 
@@ -94,7 +96,9 @@ final class RegexSubscriptions {
             "SubscribedTopicRegex `" + regex + "` is not a valid regular expression.");
   }
 
-  /** Removes resolved expressions that no member subscribes to any more. */
+  /**
+   * Removes the stored topic matches of regular expressions that no member subscribes to any more.
+   */
   void removeUnused() {
     Set<String> unused = new TreeSet<>(tables.regexes.rows().keySet());
     unused.removeAll(tables.index.regexes());

@@ -8,13 +8,14 @@ import java.util.function.Predicate;
  * ConsumerGroup#onRegexesResolved}.
  */
 public interface TopicRegexResolver {
-  /** Returns whether the expression is syntactically valid. */
+  /** Returns whether the regular expression is syntactically valid. */
   boolean isValid(String regex);
 
   /**
-   * Matches the expressions against all topics.
+   * Matches the regular expressions against all topics.
    *
-   * @param regexes resolved in order; those not reached in time are missing from the result
+   * @param regexes the expressions, which are matched in order; any that are left when the time
+   *     limit expires are missing from the result
    * @param isTopicAuthorized tests whether the requesting member may describe a topic
    */
   void resolve(String groupId, Collection<String> regexes, Predicate<String> isTopicAuthorized);

@@ -206,8 +206,8 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Bumps the group epoch for an AlterShareGroupOffsets request. The caller uses it as the state
-   * epoch to reinitialize the share partitions.
+   * Bumps the group epoch for an AlterShareGroupOffsets request. The caller reinitializes the share
+   * partitions with the new group epoch as their state epoch.
    *
    * @param callback receives {@code NONE} and the epoch, or {@code NON_EMPTY_GROUP}
    */
@@ -299,8 +299,9 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Returns true while a log write is in flight or the group has share partition state. This
-   * prevents automatic deletion, so an empty group with such state stays until an admin deletes it.
+   * Returns true while a log write is in flight or the group has share partition state. Returning
+   * true prevents the group's automatic deletion, so an empty group with such state stays until an
+   * admin deletes it.
    */
   @Override
   public boolean hasPendingMembers() {

@@ -12,7 +12,9 @@ final class ShareGroupLeaveOperation implements GroupCoordinatorOperation {
   private final ShareGroup group;
   private final List<String> memberIds;
 
-  /** The response callback; null if the members are removed by a timeout. */
+  /**
+   * The response callback; null if the members are being removed because their sessions timed out.
+   */
   private final @Nullable Consumer<ShareHeartbeatResult> callback;
 
   private boolean unknownMember;

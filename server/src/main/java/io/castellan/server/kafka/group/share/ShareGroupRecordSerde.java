@@ -110,9 +110,9 @@ final class ShareGroupRecordSerde {
   }
 
   /**
-   * Serializes the record that tracks which partitions have share state. The record format lists
-   * topics being deleted without their partitions. Castellan therefore stores those partitions in
-   * the record's list of initializing topics, and Apache Kafka can still load the result.
+   * Serializes the record that tracks which partitions have share state. For a topic that is being
+   * deleted, the record format has no field for its partitions. Castellan therefore stores those
+   * partitions in the record's list of initializing topics, which Apache Kafka can still load.
    */
   static CoordinatorRecord statePartitionMetadata(
       String groupId, @Nullable ShareStatePartitionMetadata row) {

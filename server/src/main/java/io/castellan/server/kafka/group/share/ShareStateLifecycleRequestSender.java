@@ -61,8 +61,9 @@ final class ShareStateLifecycleRequestSender {
       Map<TopicIdPartition, Long> offsets = new HashMap<>();
       for (TopicIdPartition partition :
           ShareStatePartitionMetadata.partitions(stateMetadata.initializing())) {
-        // A partition added to a topic that the group already consumes starts at offset 0.
-        // Otherwise -1 selects the group's auto offset reset config.
+        // A partition added to a topic that the group already consumes starts at offset 0. Any
+        // other partition gets start offset -1, which means that the group's auto offset reset
+        // config applies.
         offsets.put(
             partition, stateMetadata.initialized().containsKey(partition.topicId()) ? 0L : -1L);
       }

@@ -88,8 +88,8 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy with the given partitions marked as initialized. A topic is updated only if the
-   * set includes all of its partitions that are being initialized.
+   * Returns a copy with the given partitions marked as initialized. A topic is left unchanged
+   * unless all of its initializing partitions are among the given ones.
    */
   ShareStatePartitionMetadata markInitialized(Set<TopicIdPartition> partitions) {
     ShareStatePartitionMetadata after = this;
@@ -130,8 +130,8 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy that reflects the deletion of the given partitions' state. A topic is removed
-   * from the pending deletions only if the set includes all of its partitions.
+   * Returns a copy that records that the share state of the given partitions has been deleted. A
+   * topic's deletion stays pending unless all of its partitions are given.
    */
   ShareStatePartitionMetadata markDeleted(Set<TopicIdPartition> partitions) {
     Map<Uuid, TopicPartitions> remaining = new TreeMap<>(deleting);

@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches a streams group's configured topology. It is recomputed only when the topology or the
- * metadata of one of its topics changes. Owned by its group.
+ * Caches the result of resolving a streams group's topology against the cluster's topics. It is
+ * recomputed only when the topology or the metadata of one of its topics changes. Owned by its
+ * group.
  */
 final class ConfiguredStreamsTopologyCache {
   private final Supplier<ClusterImage> cluster;
@@ -25,7 +26,7 @@ final class ConfiguredStreamsTopologyCache {
     this.cluster = cluster;
   }
 
-  /** Returns the topology configured for the current cluster metadata. */
+  /** Returns the topology resolved against the current cluster metadata. */
   ConfiguredTopology get(Topology requested) throws StreamsGroupException {
     ClusterImage image = cluster.get();
     ConfiguredTopology cached = configuredTopology;
@@ -51,7 +52,10 @@ final class ConfiguredStreamsTopologyCache {
     return !cluster.get().topics().isEmpty();
   }
 
-  /** Returns the metadata hash of the topics used by the last configured topology. */
+  /**
+   * Returns the metadata hash of the topics used by the topology that was last resolved against the
+   * cluster's topics.
+   */
   long hash() {
     return hash;
   }

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces equal partition counts within each copartition group, so that joined records with equal
- * keys reach the same task. Source topics determine the count or, if there are none, repartition
- * topics with a fixed count. The other repartition topics adopt it.
+ * keys reach the same task. The source topics determine the count. If the group has no source
+ * topics, the repartition topics with a fixed count determine it. The other repartition topics
+ * adopt that count.
  */
 final class CopartitionedTopicsEnforcer {
   private final StreamsPartitionCountCalculator counts;

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A sticky, balanced task assignor for streams groups.
  *
- * <p>Active tasks are assigned first. Each member's quota is the even share, plus one for as many
- * members as there are tasks left over, and members keep their tasks up to that quota. An
+ * <p>Active tasks are assigned first. Each member's quota is the even share, and the tasks left
+ * over raise the quota of some members by one. Members keep their tasks up to their quota. An
  * unassigned task goes to a member that has its state, or else to the least loaded member. Existing
  * standby tasks are kept and missing ones added; then standbys move from loaded to idle members
  * while that improves balance. Running the assignor on its own result changes nothing.
  *
  * <p>Processes may have tags, such as their zone. The assignor maximizes the number of distinct tag
- * values among the hosts of a task. For standbys that takes priority over balance, but it never
- * moves an active task.
+ * values among the hosts of a task. For standbys this takes priority over balance, but an active
+ * task is never moved because of tags.
  */
 final class StickyTaskAssignor {
   static final String NAME = "sticky";
@@ -51,8 +51,8 @@ final class StickyTaskAssignor {
       List<String> tags) {}
 
   /**
-   * A member that has local state for a task. The higher its progress value, the less state it
-   * would have to restore.
+   * A member that has local state for a task. A higher {@code progress} means that the member would
+   * have less state to restore.
    */
   private record LocalState(Member member, long progress) {
     static final long STANDBY = Long.MAX_VALUE;
@@ -146,7 +146,10 @@ final class StickyTaskAssignor {
       remainder = taskCount % loads.members().size();
     }
 
-    /** Assigns the task unless the member has reached its quota, and returns whether it did. */
+    /**
+     * Assigns the active task to the member unless the member already has its even share of active
+     * tasks. Returns whether the task was assigned.
+     */
     boolean tryAssign(TaskId task, Member member) {
       if (member.load() > minQuota || (member.load() == minQuota && remainder == 0)) {
         return false;
@@ -223,8 +226,8 @@ final class StickyTaskAssignor {
 
   /**
    * Places up to {@code maxCount} standbys of the task on members that already have local state for
-   * it. Only state that has reached the given {@code progress} qualifies. Returns the number of
-   * standbys added.
+   * it. A member qualifies only if it has restored that state at least as far as {@code progress}.
+   * Returns the number of standbys added.
    */
   private int addStandbysOnMembersWithState(TaskId task, int maxCount, long progress) {
     int count = 0;
@@ -248,9 +251,9 @@ final class StickyTaskAssignor {
 
   /**
    * Moves standby tasks so that each task's hosts cover more distinct client tag values (such as
-   * zones), and returns whether any task moved. The loop that alternates this method with {@link
-   * #balanceStandbys} terminates, because each move here adds a distinct value and balancing never
-   * removes one.
+   * zones), and returns whether any task moved. The caller alternates between this method and
+   * {@link #balanceStandbys}. That loop terminates, because each move here adds a distinct value
+   * and balancing never removes one.
    */
   private boolean spreadStandbysAcrossTags() {
     boolean moved = false;

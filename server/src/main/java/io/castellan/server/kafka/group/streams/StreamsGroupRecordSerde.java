@@ -161,7 +161,7 @@ final class StreamsGroupRecordSerde {
     for (HeldTaskIds subtopologyTasks : ids) {
       List<Integer> epochs = subtopologyTasks.assignmentEpochs();
       for (int i = 0; i < subtopologyTasks.partitions().size(); i++) {
-        // Releases before 4.3 stored no assignment epochs, so default to the member epoch.
+        // Apache Kafka before 4.3 stored no assignment epochs, so default to the member epoch.
         int assignmentEpoch =
             epochs != null && i < epochs.size() ? epochs.get(i) : member.memberEpoch();
         assigned.put(

@@ -7,7 +7,7 @@ package io.castellan.server.kafka.group.streams;
  */
 public record StreamsGroupStatus(Code code, String detail) {
 
-  /** The status codes of the protocol. */
+  /** The status codes that a StreamsGroupHeartbeat response can carry. */
   public enum Code {
     /** The member's topology epoch is behind the group's. */
     STALE_TOPOLOGY(0),

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a join or regular heartbeat of a streams group member. It first updates the member, which
- * may bump the group epoch. After the assignment step it reconciles the member with its target
- * assignment.
+ * may bump the group epoch. Once the group's target assignment has been updated, it reconciles the
+ * member with that assignment.
  */
 final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
   private final StreamsGroupAssignmentManager group;
@@ -170,7 +170,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
     if (before == null || updated.instanceId() == null) {
       return !updated.equals(before);
     }
-    // A static member that rejoins from another address needs no reassignment.
+    // Tasks need not be reassigned when a static member merely rejoins from another address.
     return before.topologyEpoch() != updated.topologyEpoch()
         || !Objects.equals(before.rackId(), updated.rackId())
         || !before.clientTags().equals(updated.clientTags())
@@ -196,7 +196,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
     MemberMetadata member = group.tables.members.get(memberId);
     StreamsMemberAssignment before = group.tables.currentAssignmentOf(memberId);
     if (member == null || before.epoch() == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
-      // Another operation in the same batch has removed the member.
+      // Another group operation that shares this heartbeat's log write has removed the member.
       throw new StreamsGroupException(
           ErrorCode.UNKNOWN_MEMBER_ID,
           "Member " + memberId + " is not a member of group " + group.id + ".");
@@ -212,8 +212,9 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
             .reconcile(before, owned);
     group.tables.currentAssignments.put(memberId, after);
     group.timeouts.onReconciled(memberId, before, after, nowMs + member.rebalanceTimeoutMs());
-    // Send the tasks if the member is joining, if they changed, or if its epoch differs from the
-    // stored one, which means that it missed the last response.
+    // Include the task assignment in the response if the member is joining, if the assignment
+    // changed, or if the member missed the last response. A member epoch that differs from the
+    // stored one shows a missed response.
     boolean sendTasks =
         request.body().memberEpoch() != before.epoch()
             || request.isJoin()

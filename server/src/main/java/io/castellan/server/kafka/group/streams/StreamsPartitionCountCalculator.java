@@ -66,9 +66,10 @@ final class StreamsPartitionCountCalculator {
   }
 
   /**
-   * Propagates partition counts from input topics to the repartition topics downstream. The largest
-   * counts go first, so each subtopology is visited once. A cycle of repartition topics can be
-   * resolved if a topic with a known count feeds into it.
+   * Propagates partition counts from input topics to the repartition topics downstream. Topics are
+   * processed in descending order of partition count, so each subtopology is visited once.
+   * Repartition topics that form a cycle get a count if a topic with a known count feeds into the
+   * cycle.
    */
   void propagate() throws StreamsGroupException {
     Map<String, List<Subtopology>> readers = new HashMap<>();

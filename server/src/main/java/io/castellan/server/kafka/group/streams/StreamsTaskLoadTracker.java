@@ -15,8 +15,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the tasks of each member and process during one assignment, to find the least loaded
- * member. A process never gets a task twice, because its threads share a state directory.
+ * Tracks the tasks of each streams group member and process during one assignment, to find the
+ * least loaded member. A process never gets two copies of the same task, because its threads share
+ * a state directory.
  */
 final class StreamsTaskLoadTracker {
   /** A group member, which is one stream thread. */
@@ -71,7 +72,10 @@ final class StreamsTaskLoadTracker {
 
   private final SortedMap<String, Member> members = new TreeMap<>();
 
-  /** The processes that host each task; maintained only if tags are configured. */
+  /**
+   * The Streams processes that host each task. Maintained only if client tags are configured for
+   * rack-aware assignment.
+   */
   private final Map<TaskId, Set<StreamsProcess>> hostsByTask = new HashMap<>();
 
   private final int tagCount;
@@ -155,7 +159,7 @@ final class StreamsTaskLoadTracker {
     return null;
   }
 
-  // ---- tags ----
+  // ---- client tags ----
 
   /**
    * Returns the least loaded member that could take over the task without reducing the number of
@@ -167,9 +171,9 @@ final class StreamsTaskLoadTracker {
   }
 
   /**
-   * Returns the least loaded of the members that, by taking over the task, would add the most
-   * distinct client tag values (such as zones) to the task's hosts; null if no member would add
-   * any.
+   * Finds a member to take over a task so that the task's hosts cover more distinct client tag
+   * values (such as zones). Of the members that add the most values, returns the least loaded one;
+   * null if no member adds any.
    */
   @Nullable Member leastLoadedWithMoreDiversity(Member replaced, TaskId task) {
     if (tagCount == 0) {

@@ -20,9 +20,9 @@ final class StreamsTaskOwnerIndex {
   private final Map<TaskId, List<Owner>> owners = new HashMap<>();
 
   /**
-   * Creates an empty index.
+   * Creates an empty index of task owners.
    *
-   * @param processes returns the process id of a member
+   * @param processes a function that maps a member id to the member's process id
    */
   StreamsTaskOwnerIndex(Function<String, @Nullable String> processes) {
     this.processes = processes;

@@ -2,10 +2,10 @@ package io.castellan.server.kafka.group.streams;
 
 /** The role in which a streams task is assigned to a member. */
 public enum StreamsTaskRole {
-  /** Processes the task's records. Each task is active on one member. */
+  /** An active task, which processes records. Each task is active on one member. */
   ACTIVE,
-  /** Maintains a replica of the task's state. */
+  /** A standby task, which maintains a replica of the task's state. */
   STANDBY,
-  /** Restores the task's state in order to become active later. */
+  /** A warm-up task, which restores the task's state in order to become active later. */
   WARMUP
 }

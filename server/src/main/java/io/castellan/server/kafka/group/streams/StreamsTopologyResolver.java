@@ -42,7 +42,7 @@ final class StreamsTopologyResolver {
   }
 
   /**
-   * Configures a topology.
+   * Resolves a streams topology against the cluster's topics.
    *
    * @param existingPartitionCount returns a topic's partition count in the cluster; 0 if it does
    *     not exist

@@ -56,8 +56,8 @@ public final class DescribeConfigsHandler
       RequestContext context,
       DescribeConfigs.Request request,
       KafkaResponder<DescribeConfigs.Response> responder) {
-    // When estimating the request's CPU cost, a broker counts as ten topics, because it has about
-    // ten times as many configs.
+    // When estimating the request's CPU cost, count a broker resource as ten topic resources,
+    // because a broker has about ten times as many configs as a topic.
     long weight =
         request.resources().stream()
             .mapToLong(resource -> resource.resourceType() == ConfigResourceTypes.BROKER ? 10 : 1)

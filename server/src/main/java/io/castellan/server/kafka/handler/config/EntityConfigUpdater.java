@@ -36,7 +36,7 @@ public final class EntityConfigUpdater {
   /** Computes the new config from the stored one. */
   public interface Change {
     /**
-     * Applies the change. May be called more than once.
+     * Applies the change to a config. May be called more than once.
      *
      * @param settings a copy of the stored config, which may be modified in place
      * @return the new config
@@ -54,9 +54,9 @@ public final class EntityConfigUpdater {
   }
 
   /**
-   * Creates an updater for changes that are slow to compute.
+   * Creates an updater for config changes that are slow to compute.
    *
-   * @param executor computes the change
+   * @param executor runs the computation of the new config
    */
   EntityConfigUpdater(
       MetadataCache metadataCache, ZkStores zkStores, String path, Executor executor) {
@@ -121,8 +121,8 @@ public final class EntityConfigUpdater {
   }
 
   /**
-   * Returns whether the changed keys have their new values. Other keys are ignored, since they may
-   * have been modified concurrently.
+   * Returns whether the visible config has the new value of every changed key. Other keys are
+   * ignored, since they may have been modified concurrently.
    */
   private static boolean reflectsChange(
       Map<String, String> visible, Map<String, String> before, Map<String, String> after) {

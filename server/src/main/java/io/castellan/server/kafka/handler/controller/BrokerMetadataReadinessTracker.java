@@ -9,12 +9,12 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Detects when a controller on another broker has sent this broker enough state to serve clients:
- * the cluster metadata and the roles of its replicas. Thread-safe.
+ * Detects when a remote controller has sent this broker enough state to serve clients: the cluster
+ * metadata, and the leader or follower role of each local replica. Thread-safe.
  *
- * <p>A controller may first send only the live brokers, and assigns roles in batches, before or
- * after the topic metadata. Serving clients in between would report topics as unknown, and some
- * clients then drop their queued records.
+ * <p>A controller may first send only the live brokers. It sends the roles in several batches,
+ * before or after the topic metadata. If the broker served clients before everything has arrived,
+ * it would report topics as unknown, and some clients would then drop their queued records.
  */
 final class BrokerMetadataReadinessTracker {
   /**

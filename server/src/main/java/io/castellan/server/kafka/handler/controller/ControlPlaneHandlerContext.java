@@ -97,8 +97,8 @@ public final class ControlPlaneHandlerContext {
   }
 
   /**
-   * Loads the configs of topics that have no partition on this broker yet, because creating a topic
-   * sends no config change notification.
+   * Loads the configs of topics that have no partition on this broker yet. They must be loaded
+   * explicitly, because creating a topic sends no config change notification.
    */
   void loadTopicConfigs(Collection<String> topics, Runnable callback) {
     zkStores

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * @param version the request version
  */
 record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
-  /** The leader ID that marks a deleted partition. A topic is removed with its last partition. */
+  /**
+   * The special leader ID with which UpdateMetadata marks a partition as deleted. A topic is
+   * removed when its last partition is deleted.
+   */
   private static final int LEADER_DURING_DELETE = -2;
 
   private static final long UNKNOWN_EPOCH = -1;

@@ -63,7 +63,10 @@ final class ColdFetchPayloadFactory implements AutoCloseable {
         : new LogSliceFetchPayload(slice);
   }
 
-  /** Reads the data after each slice into the page cache. Blocks on disk I/O. */
+  /**
+   * Reads ahead: loads the log data that follows each fetched slice into the page cache. Blocks on
+   * disk I/O.
+   */
   void readAhead() {
     for (LogSegmentSlice slice : retained) {
       try {

@@ -28,8 +28,8 @@ public final class ColdFetchScheduler implements Executor {
   static final long TAIL_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The maximum credit, and the maximum debt, of the token bucket that meters sending time.
-   * Limiting the credit prevents a burst of chunks after the event loop was late. Limiting the debt
+   * The most sending time that the token bucket can save up, and also the most by which it can be
+   * overdrawn. The first limit prevents a burst of chunks after the event loop ran late. The second
    * keeps a thread pause during one send from delaying later chunks for long.
    */
   static final long MAX_CREDIT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
@@ -79,7 +79,8 @@ public final class ColdFetchScheduler implements Executor {
     pendingChunks.add(chunk);
     if (!runScheduled) {
       refill();
-      // The token bucket does not accumulate sending time while no chunks are queued.
+      // Discard the tokens that accumulated while no chunks were queued, so that idle time does not
+      // allow a burst.
       creditNanos = Math.min(creditNanos, 0);
       scheduleRun();
     }

@@ -88,9 +88,10 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   }
 
   /**
-   * Converts the first chunk of a slice. May block on disk.
+   * Down-converts the first chunk of a log slice. May block on disk.
    *
-   * @param slice the slice to convert; the result takes ownership of it, or it is released
+   * @param slice the slice to convert, which the caller must not release; it is either handed to
+   *     the result or released here
    * @param executor the executor that converts the remaining chunks
    */
   public static StartResult start(LogSegmentSlice slice, Params params, Executor executor) {
@@ -200,8 +201,9 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   public Object transfer(int frameBytes) {
     ByteBuf first = firstChunk;
     if (first == null || first.readableBytes() < size || size > CHUNK_BYTES) {
-      // Stream the records unless they fit in one small, already converted chunk. While a stream
-      // holds its first chunk, that chunk counts against the down-conversion memory budget.
+      // Send the records as a stream of chunks, unless they all fit in one small chunk that is
+      // already converted. The first chunk counts against the down-conversion memory limit for as
+      // long as the stream holds it.
       return this;
     }
     clearFirstChunk();
@@ -240,8 +242,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     try {
       if (!finished) {
         convert(new LogSliceBatchReader(slice, position), chunk, remaining);
-        // The records' size in the response is fixed before down-conversion. Truncate the first
-        // converted message if it alone exceeds that size.
+        // The response declares the size of its records before they are down-converted. Truncate
+        // the first converted message if it alone exceeds that size.
         chunk.writerIndex(Math.min(chunk.writerIndex(), remaining));
       }
       if (!chunk.isReadable()) {

@@ -40,8 +40,8 @@ public final class FetchContext {
     this.sessions = sessions;
     this.error = error;
     this.session = session;
-    // Store only whether the client is a follower, because a delayed fetch must not keep the whole
-    // request in memory.
+    // Store the follower flag instead of the request, because a delayed fetch must not keep the
+    // whole request in memory.
     this.follower = FetchSessionCache.isFollower(request);
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;
@@ -130,8 +130,8 @@ public final class FetchContext {
   }
 
   /**
-   * Reloads the list of partitions to read from the fetch session, to include idle partitions that
-   * have changed in the meantime.
+   * Gets a fresh list of the partitions to read from the fetch session. The new list includes idle
+   * partitions that have changed in the meantime.
    */
   public void refresh() {
     FetchSession claimed = claim();

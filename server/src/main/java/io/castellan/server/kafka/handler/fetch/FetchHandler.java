@@ -63,10 +63,10 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
    * Creates the handler.
    *
    * @param registry the partitions that this broker hosts
-   * @param cluster looks up the other partitions
+   * @param cluster looks up the partitions that this broker does not host
    * @param sessions the broker's fetch session cache
    * @param readExecutor runs blocking disk reads
-   * @param limits the limits on response size and backfill
+   * @param limits the limits on the response size and on fetches of old data from disk
    * @param topicStats records fetch metrics
    * @param throttle the leader-side replication throttle
    */

@@ -69,7 +69,8 @@ final class FetchReadAttempt {
 
   /**
    * The number of bytes that are available but not returned because of the per-partition size
-   * limit. They count towards the fetch's minBytes, and are counted only until minBytes is reached.
+   * limit. These bytes count towards the fetch's minBytes. This counter stops growing once minBytes
+   * is reached.
    */
   private long bytesBeyondLimit;
 
@@ -399,8 +400,8 @@ final class FetchReadAttempt {
    */
   List<DelayedFetchTrigger.Watch> watches() {
     if (caughtUp.isEmpty()) {
-      // Caught-up partitions are tracked only for followers, so a consumer's fetch always returns
-      // here.
+      // For a consumer's fetch this list is always empty, because caught-up partitions are tracked
+      // only for followers.
       return watches;
     }
     List<FollowerFetchProgressReporter.CaughtUpPartition> upToDate =
@@ -475,8 +476,8 @@ final class FetchReadAttempt {
   }
 
   /**
-   * Groups adjacent partitions of the same topic into one entry. In a session, a topic's partitions
-   * need not be adjacent.
+   * Groups adjacent partitions of the same topic into one response entry. In a fetch session a
+   * topic's partitions need not be adjacent, so a topic can get several entries.
    */
   private List<Fetch.Response.FetchableTopicResponse> byTopic(
       List<Fetch.Response.PartitionData> partitionResponses, FetchContext.Result outcome) {

@@ -20,8 +20,8 @@ public final class FetchRequestPartition {
   private long logStartOffset = NOT_SENT;
 
   /**
-   * The fetch session's queue to which this partition is added when it changes after being idle, so
-   * that it is read again; null if the partition is not in a session.
+   * The fetch session's queue of partitions that must be read again. This partition is added to
+   * that queue when it changes after being idle. Null if the partition is not in a session.
    */
   private volatile @Nullable FetchSessionReadyPartitions wakeups;
 

@@ -11,11 +11,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * An incremental fetch session: the partitions that one client keeps fetching without listing them
- * in every request (KIP-227). A thread must claim the session before reading or changing it; the
- * fields that other threads read for eviction are volatile.
+ * in every request (KIP-227). A thread must take exclusive access to the session before reading or
+ * changing it. The fields that other threads read for eviction are volatile.
  *
- * <p>Partitions with nothing new for a follower are parked and skipped until they are woken, so the
- * cost of a fetch is proportional to what changed. All partitions are woken periodically.
+ * <p>Partitions with nothing new for a follower are marked as idle ("parked") and skipped until
+ * they change, so the cost of a fetch is proportional to what changed. Idle partitions are also
+ * read again periodically.
  */
 final class FetchSession {
   /** The epoch of a session's first incremental request. */

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * max.incremental.fetch.session.cache.slots}. Thread-safe.
  *
  * <p>When the cache is full, the least recently used session is evicted if it has been idle for
- * over two minutes. Otherwise the lowest-priority evictable session is evicted if the new session
- * has a higher priority: followers rank above consumers, then more partitions above fewer. A
- * session is evictable after two minutes, or at once if it is a consumer's and the new session is a
- * follower's.
+ * over two minutes. Otherwise a new session can replace the lowest-priority evictable session, if
+ * the new one has a higher priority. Follower sessions rank above consumer sessions, and within
+ * each kind a session with more partitions ranks higher. A session becomes evictable two minutes
+ * after its creation, but a new follower session can evict a consumer session of any age.
  */
 public final class FetchSessionCache {
   /** The session id that means no session. */

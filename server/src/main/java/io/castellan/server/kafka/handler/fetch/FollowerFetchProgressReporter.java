@@ -82,11 +82,11 @@ final class FollowerFetchProgressReporter {
   }
 
   /**
-   * A partition on which the follower's fetch offset and the high watermark have both reached the
-   * log end offset. No producer is waiting for the follower to fetch it again.
+   * A partition for which both the follower's fetch offset and the high watermark have reached the
+   * log end offset, so no producer is waiting for this follower.
    *
-   * @param watch lets a delayed fetch wait for new records if the fetch session cannot skip the
-   *     partition as idle
+   * @param watch wakes a delayed fetch when new records arrive; used if the fetch session cannot
+   *     skip the partition as idle
    */
   record CaughtUpPartition(
       FetchRequestPartition target,
@@ -127,8 +127,8 @@ final class FollowerFetchProgressReporter {
   }
 
   /**
-   * Asks each partition to notify the follower's fetch session when it changes. Partitions on the
-   * same lane are registered in one task.
+   * Asks each caught-up partition to notify the follower's fetch session when the partition
+   * changes. Partitions on the same lane are registered in one task.
    */
   void park(List<CaughtUpPartition> caughtUp) {
     Map<Lane, List<CaughtUpPartition>> byLane = new LinkedHashMap<>();
@@ -150,8 +150,8 @@ final class FollowerFetchProgressReporter {
 
   private static void runOnLane(HostedPartitionHandle partition, Runnable task) {
     if (partition.canRunInline()) {
-      // Run the task on the calling thread, because producers with acks=all are waiting for the
-      // follower's progress.
+      // Run the task on the calling thread to avoid a thread handoff, because producers with
+      // acks=all are waiting for the follower's progress.
       partition.lane().executeInline(task);
     } else {
       partition.lane().execute(task);

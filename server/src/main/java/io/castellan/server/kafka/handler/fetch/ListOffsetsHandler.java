@@ -48,7 +48,10 @@ public final class ListOffsetsHandler
 
   private static final int CONSUMER_REPLICA_ID = -1;
 
-  /** The replica ID of tools that compare replicas. Followers serve these requests too. */
+  /**
+   * The special replica ID sent by tools that compare replicas. Requests with this ID are served by
+   * followers as well as by the leader.
+   */
   private static final int DEBUGGING_REPLICA_ID = -2;
 
   private final RequestedPartitionResolver partitions;

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that an OffsetFetch request selects for one group, and the code that builds their
+ * Selects the partitions that an OffsetFetch request asks for in one group, and builds their
  * response entries. Immutable.
  */
 final class OffsetFetchQuery {
@@ -117,7 +117,7 @@ final class OffsetFetchQuery {
         .toList();
   }
 
-  /** Returns the response topics for versions before 8. */
+  /** Returns the topic entries of an OffsetFetch response before version 8. */
   List<OffsetFetch.Response.Topic> topics(GroupCoordinatorShard shard, String groupId) {
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
     for (RequestedTopic topic : requestedTopics(shard, groupId)) {
@@ -140,8 +140,8 @@ final class OffsetFetchQuery {
   }
 
   /**
-   * Returns the response topics with the error on every partition, since version 1 has no top-level
-   * error.
+   * Returns the topic entries with the given error on every partition, since OffsetFetch version 1
+   * has no top-level error.
    */
   List<OffsetFetch.Response.Topic> topicsWithError(ErrorCode error) {
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
@@ -159,7 +159,7 @@ final class OffsetFetchQuery {
     return topics;
   }
 
-  /** Returns one group's response topics for version 8 and later. */
+  /** Returns one group's topic entries for an OffsetFetch response of version 8 or later. */
   List<OffsetFetch.Response.Topics> groupTopics(GroupCoordinatorShard shard, String groupId) {
     List<OffsetFetch.Response.Topics> topics = new ArrayList<>();
     for (RequestedTopic topic : requestedTopics(shard, groupId)) {
@@ -194,8 +194,7 @@ final class OffsetFetchQuery {
               TopicImage topic = image.topic(name);
               Uuid id = topic == null ? Uuid.ZERO : topic.id();
               if (isAuthorized.test(name) && (!byId || !id.isZero())) {
-                // Versions that identify topics by ID cannot represent a topic without one, so it
-                // is skipped.
+                // Skip a topic that has no ID if this response version identifies topics by ID.
                 all.add(new RequestedTopic(new TopicNameOrId(name, id), partitions));
               }
             });

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 final class StreamsGroupDescribeEncoder {
   private static final String ASSIGNOR = "sticky";
 
-  /** The status for a topology description that is not stored. Castellan never stores one. */
+  /**
+   * The StreamsGroupDescribe status that means no topology description is stored. Castellan never
+   * stores topology descriptions.
+   */
   private static final byte NOT_STORED = 1;
 
   private StreamsGroupDescribeEncoder() {}

@@ -65,8 +65,8 @@ public final class SyncGroupHandler
     if (assignments.isEmpty()) {
       groups.submitBrief(request.groupId(), task, onError);
     } else {
-      // The group leader's request writes and distributes every member's assignment, so it always
-      // runs on the coordinator lane's own thread.
+      // The group leader's SyncGroup stores and distributes every member's assignment. That is too
+      // much work to run inline on the calling thread, so it is queued to the coordinator's lane.
       groups.submit(request.groupId(), task, onError);
     }
   }

@@ -41,7 +41,10 @@ final class EncodedTopicMetadataCache {
    */
   private static final int MAX_CACHE_KEYS = 16;
 
-  /** Clients with the same listener and version get identical topic entries. */
+  /**
+   * The cache key. Clients that use the same listener and Metadata version get identical topic
+   * entries.
+   */
   private record CacheKey(String listener, int version) {}
 
   private record EncodedTopic(TopicImage topic, byte[] bytes) {}
@@ -157,8 +160,9 @@ final class EncodedTopicMetadataCache {
     }
 
     /**
-     * Returns whether this cached topic metadata is still usable. It is not if the live brokers
-     * have changed, or if deleted topics have made the cache hold more topics than the cluster has.
+     * Returns whether this cached topic metadata is still usable. It becomes unusable when the live
+     * brokers change, or when topic deletions leave the cache with more topics than the cluster
+     * has.
      */
     boolean isValidFor(ClusterImage image) {
       return brokers == image.brokers() && encodedTopics.size() <= image.topics().size();

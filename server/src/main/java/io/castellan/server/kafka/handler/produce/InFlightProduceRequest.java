@@ -63,7 +63,10 @@ final class InFlightProduceRequest {
 
   private final BrokerTopicStats topicStats;
 
-  /** Receives the progress of one partition's batch from the partition's lane. */
+  /**
+   * Callbacks for one partition's batch: one runs when the batch is written to the log, and the
+   * other receives the append result. Called from the partition's lane.
+   */
   private final class BatchCallback implements Consumer<LogAppendResult>, Runnable {
     private final int t;
     private final int p;
@@ -110,8 +113,8 @@ final class InFlightProduceRequest {
     int topics = request.topicData().size();
     this.topicNames = new @Nullable String[topics];
     this.results = new LogAppendResult[topics][];
-    // The count of pending batches includes one extra until all appends have been started, so that
-    // the response is not sent too early.
+    // Start the count of pending batches one too high. The extra one is subtracted once all appends
+    // have been started, so that the response is not sent too early.
     int count = 1;
     for (int t = 0; t < topics; t++) {
       results[t] = new LogAppendResult[request.topicData().get(t).partitionData().size()];
@@ -212,7 +215,7 @@ final class InFlightProduceRequest {
       return ErrorCode.NONE;
     }
     if (records.getByte(index + RecordBatch.MAGIC_OFFSET) < RecordBatch.MAGIC) {
-      // As in Apache Kafka, versions up to 2 accept any message format.
+      // As in Apache Kafka, Produce versions 0 to 2 accept any message format.
       return context.version() < 3 ? ErrorCode.NONE : ErrorCode.INVALID_RECORD;
     }
     if (records.readableBytes() < RecordBatch.HEADER_SIZE) {

@@ -60,8 +60,8 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
       RequestContext context, Produce.Request request, KafkaResponder<Produce.Response> responder) {
     if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
       onTopicWithoutId.run();
-      // Close the connection instead of responding, because the producer could not tell which topic
-      // an error for the all-zero topic ID refers to.
+      // Close the connection instead of returning an error. The error could identify the topic only
+      // by the all-zero topic ID, so the producer could not match it to a topic.
       responder.close("the Produce request has a topic without a topic ID");
       return;
     }

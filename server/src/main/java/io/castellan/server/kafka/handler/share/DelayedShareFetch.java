@@ -259,8 +259,8 @@ final class DelayedShareFetch {
 
   private void onWoken() {
     if (trigger != null) {
-      // Retry only if the ShareFetch is delayed. If it is still reading partitions, it checks for
-      // this wake-up itself when the reads finish.
+      // Retry only if the ShareFetch is waiting for records. A ShareFetch that is still reading
+      // partitions checks for new records itself when the reads finish.
       stopWaiting();
       tryComplete();
     }

@@ -24,7 +24,7 @@ import java.util.function.ToIntFunction;
 record ShareCoordinatorRequestSplitter<T, P, R>(
     Function<T, Uuid> topicId, Function<T, List<P>> partitions, ToIntFunction<P> partitionIndex) {
 
-  /** The operation for one partition. */
+  /** The share coordinator operation to run for one partition of a request. */
   interface PartitionOperation<P, R> {
     /**
      * Runs the operation.

@@ -50,8 +50,8 @@ final class ShareFetchResponseBuilder {
   }
 
   /**
-   * Includes these partitions even if they have no records, as the first response of a session
-   * must.
+   * Includes these partitions in the response even if they have no records. The first response of a
+   * share session must do so.
    */
   void includeAll(Collection<SharePartitionKey> partitions) {
     alwaysIncluded = partitions;

@@ -123,7 +123,8 @@ public final class AddPartitionsToTxnHandler
     List<TopicPartition> partitions = partitions(transaction);
     Set<String> denied = new HashSet<>();
     for (Topic topic : transaction.topics()) {
-      // From version 4 on, the sending broker has already authorized the producer.
+      // From version 4 on, this request comes from a broker that has already authorized the
+      // producer, so skip the topic ACL check.
       if (version < BATCHED_SINCE
           && !context.authorizeTopic(KafkaAclOperation.WRITE, topic.name())) {
         denied.add(topic.name());
@@ -165,8 +166,8 @@ public final class AddPartitionsToTxnHandler
   }
 
   /**
-   * Returns a partition's error when the request fails because some partition is unauthorized or
-   * unknown.
+   * Returns the error code for one partition of a request that is rejected because at least one of
+   * its partitions is unauthorized or unknown.
    */
   private static ErrorCode partitionError(
       ClusterImage image, Set<String> denied, TopicPartition partition) {

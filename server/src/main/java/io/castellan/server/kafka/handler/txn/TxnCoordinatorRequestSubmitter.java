@@ -10,8 +10,9 @@ import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import java.util.function.Consumer;
 
 /**
- * Submits InitProducerId and EndTxn requests to the transaction coordinator, and resubmits one with
- * a new producer ID if it turns out to need one. Thread-safe.
+ * Submits InitProducerId and EndTxn requests to the transaction coordinator. If the coordinator
+ * needs a new producer ID for a request, this class allocates one and resubmits the request.
+ * Thread-safe.
  */
 final class TxnCoordinatorRequestSubmitter {
   private final ProducerIdManager ids;
@@ -42,7 +43,7 @@ final class TxnCoordinatorRequestSubmitter {
   }
 
   /**
-   * Submits a request.
+   * Submits a request to the transaction coordinator.
    *
    * @param callback receives the granted producer ID and epoch, or the error
    */

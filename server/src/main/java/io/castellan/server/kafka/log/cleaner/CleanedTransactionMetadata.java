@@ -55,7 +55,10 @@ final class CleanedTransactionMetadata {
     upcomingAborted.addAll(aborted);
   }
 
-  /** Records a data batch and returns true if its transaction was aborted. */
+  /**
+   * Notes that compaction has read a data batch, and returns true if the batch belongs to an
+   * aborted transaction.
+   */
   boolean onDataBatch(RecordBatch batch) {
     advanceTo(batch.lastOffset());
     if (!batch.isTransactional()) {
@@ -71,8 +74,8 @@ final class CleanedTransactionMetadata {
   }
 
   /**
-   * Records a control batch and returns true if the marker can be discarded, because this scan saw
-   * no records of its transaction.
+   * Notes that compaction has read a control batch. Returns true if its transaction marker can be
+   * discarded, because this scan saw no records of that transaction.
    */
   boolean onControlBatch(RecordBatch batch) throws InvalidRecordException {
     advanceTo(batch.lastOffset());

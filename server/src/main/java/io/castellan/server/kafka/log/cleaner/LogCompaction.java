@@ -121,8 +121,8 @@ public final class LogCompaction implements CompactionPassResult, AutoCloseable 
   }
 
   /**
-   * Returns the delete horizon for magic 0 and 1: tombstones are removed from segments last
-   * modified at or before it.
+   * Returns the delete horizon for message formats 0 and 1. Tombstones are removed from the
+   * segments that were last modified at or before that time.
    */
   private long computeLegacyDeleteHorizonMs(List<LogSegment> cleanable, long firstDirtyOffset) {
     long horizon = 0;

@@ -45,7 +45,7 @@ final class OffsetMap {
    * @param loadFactor the fraction of the table that may be used, up to 1
    */
   OffsetMap(long maxBytes, double loadFactor) {
-    // The table is one array, which limits it to about 16 GiB.
+    // The hash table is a single long[] array, which limits its size to about 16 GiB.
     this.maxSlots =
         (int)
             Math.max(2, Math.min(maxBytes / ENTRY_BYTES, Integer.MAX_VALUE / LONGS_PER_ENTRY - 8));
@@ -83,7 +83,10 @@ final class OffsetMap {
     return latestOffset;
   }
 
-  /** Records that the map covers the log up to and including this offset. */
+  /**
+   * Records that the offset map now holds the keys of all scanned records up to and including this
+   * offset.
+   */
   void advanceTo(long offset) {
     latestOffset = Math.max(latestOffset, offset);
   }
@@ -117,8 +120,8 @@ final class OffsetMap {
   }
 
   /**
-   * Returns the array index of the hash, or of the free slot for it. The table always has a free
-   * slot.
+   * Returns the array index of the entry with this hash, or of the free slot where that entry
+   * belongs. The table always has a free slot.
    */
   private static int find(long[] entries, int slots, long high, long low) {
     int slot = (int) Long.remainderUnsigned(low, slots);

@@ -46,13 +46,13 @@ final class CleanShutdownFile {
     return text != null;
   }
 
-  /** Returns true if the file exists and carries the possible-data-loss flag. */
+  /** Returns true if the clean shutdown file exists and carries the possible-data-loss flag. */
   static boolean hasDataLossFlag(Path directory) {
     String text = file(directory).read();
     return text != null && text.endsWith(DATA_LOSS_SUFFIX);
   }
 
-  /** Writes and fsyncs the file. */
+  /** Writes and fsyncs the clean shutdown file. */
   static void write(Path directory, boolean possibleDataLoss) {
     file(directory).write(possibleDataLoss ? CONTENT + DATA_LOSS_SUFFIX : CONTENT);
   }

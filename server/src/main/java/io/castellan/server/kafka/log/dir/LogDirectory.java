@@ -187,8 +187,8 @@ public final class LogDirectory implements AutoCloseable {
     boolean marked =
         HostCrashDetector.write(
             path, checkpoints.unopenedLogs().stream().map(this::directoryOf).toList());
-    // If the boot id could not be written, for example on a full disk, the flag stays set for the
-    // next startup.
+    // If the boot id could not be written, for example on a full disk, keep the possible-data-loss
+    // flag set for the next startup.
     possibleDataLoss &= !marked;
     needsFullRecovery &= !marked;
   }
@@ -432,7 +432,8 @@ public final class LogDirectory implements AutoCloseable {
     future.flushForClose();
     long end = future.logEndOffset();
     DurableFileOps.rename(future.directory(), directoryOf(topicPartition));
-    // Close the future log only after the rename, so that it stays usable if the disk is full.
+    // Close the future log only after its directory has been renamed, so that the log stays usable
+    // if the rename fails on a full disk.
     future.closeWithoutFlush();
     // Do not carry over the replaced log's cleaner offset, because the future log may have copied
     // the records before they were compacted. The promoted log is compacted from its start.
@@ -465,8 +466,8 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Returns true if the partition's future log directory name, which is longer than the log's, fits
-   * the file name limit.
+   * Returns true if the partition can be moved between log directories. The move needs a directory
+   * name with the future log suffix, and that longer name must fit the file name length limit.
    */
   public static boolean canMove(TopicPartition topicPartition) {
     return PartitionDirectoryName.future(topicPartition, new UUID(0, 0)).length()

@@ -32,7 +32,7 @@ public final class OffsetCheckpointFile {
     return offsets;
   }
 
-  /** Durably replaces the file. */
+  /** Durably replaces the checkpoint file with the given offsets. */
   public void write(Map<TopicPartition, Long> offsets) {
     List<String> lines = new ArrayList<>(offsets.size());
     new TreeMap<>(offsets)

@@ -24,7 +24,7 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
     FUTURE,
     /** {@code topic-3.<32 hex>-stray}: a log that is kept for the operator but not served. */
     STRAY,
-    /** Any other directory, which is ignored. */
+    /** A subdirectory that is not recognized as a partition log. It is ignored. */
     FOREIGN
   }
 

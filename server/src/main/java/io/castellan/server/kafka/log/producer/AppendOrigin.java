@@ -9,7 +9,7 @@ public enum AppendOrigin {
   CLIENT,
   /**
    * The append comes from a coordinator, which is trusted with control batches and producer state.
-   * The batch gets offsets.
+   * The log assigns the batch's offsets.
    */
   COORDINATOR,
   /**

@@ -264,8 +264,8 @@ public final class ProducerStateManager {
     long markerOffset = batch.baseOffset();
     producer.txnFirstOffset = ProducerStateEntry.NO_OFFSET;
     openTxns.remove(txnFirstOffset);
-    // The last stable offset once this marker is replicated: the start of the next open
-    // transaction, or the offset after the marker.
+    // Compute what the last stable offset will be once this marker is replicated. It is the start
+    // of the next open transaction or, if there is none, the offset after the marker.
     long lastStableOffset = openTxns.isEmpty() ? markerOffset + 1 : openTxns.firstKey();
     unreplicatedTxns.put(txnFirstOffset, new UnreplicatedTxn(txnFirstOffset, markerOffset));
     return marker.type() == ControlRecord.Type.ABORT

@@ -22,8 +22,8 @@ public final class TxnVerificationState {
     int lowestSequence;
 
     /**
-     * The verification tokens of the producer's batches that await confirmation by the transaction
-     * coordinator, one per batch.
+     * One token for each of the producer's batches that is waiting for the transaction coordinator
+     * to verify its transaction.
      */
     final ArrayDeque<VerificationGuard> guards =
         new ArrayDeque<>(ProducerStateEntry.NUM_BATCHES_TO_RETAIN);

@@ -32,8 +32,8 @@ public final class AbortedTxnIndex {
   private volatile Path path;
 
   /**
-   * The array behind {@code entries}, or an empty array if the next append must allocate a new one.
-   * An element that readers can see is never overwritten.
+   * The backing array of the {@code entries} list, or an empty array if the next append must
+   * allocate a new one. Elements that readers can already see are never overwritten.
    */
   private AbortedTxn[] backingArray = {};
 

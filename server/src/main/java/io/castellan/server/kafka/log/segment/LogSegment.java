@@ -33,8 +33,8 @@ public final class LogSegment {
   private static final int MIN_INDEXED_BYTES = 8 << 10;
 
   /**
-   * The largest segment whose offset index may be empty. A larger segment took more than one
-   * append, and so must have index entries.
+   * The size above which a segment's offset index must not be empty. A segment that large was
+   * written by more than one append, so it must have index entries.
    */
   private static final int MAX_UNINDEXED_BYTES = 64 << 20;
 
@@ -180,8 +180,8 @@ public final class LogSegment {
 
   /**
    * Returns true if the offset index has lost its entries, so that every read would scan the whole
-   * segment. An empty offset index is legitimate only for a segment with very few appends, which is
-   * recognized by its small size or nearly empty time index.
+   * segment. An empty offset index is normal only for a segment with very few appends. Such a
+   * segment is recognized by its small size or its nearly empty time index.
    */
   private boolean lacksOffsets() {
     return indexes.offsets().count() == 0
@@ -340,7 +340,7 @@ public final class LogSegment {
     }
   }
 
-  /** Returns true if the files were used since the previous call. */
+  /** Returns true if the segment's files were used since the previous call to this method. */
   boolean getAndClearRecentlyUsed() {
     boolean wasUsed = recentlyUsed;
     recentlyUsed = false;
@@ -361,8 +361,8 @@ public final class LogSegment {
       return false;
     }
     if ((open != null && !open.isIdle()) || !refCount.tryLockExclusive()) {
-      // The files are in use or the segment was already released, so do not close them here. Return
-      // true only in the second case, where releasing the last reference has closed them.
+      // The files are in use, or all references to the segment have been released. Report the files
+      // as closed only in the second case, because the last release closed them.
       return refCount.isReleased();
     }
     try {
@@ -409,7 +409,7 @@ public final class LogSegment {
       }
       throw new SegmentFileMissingException(attemptedPath);
     }
-    // If two threads race to open the file, the loser uses the winner's.
+    // If another thread opened the file first, close this copy and use that thread's file.
     AppendOnlyFile existing = file.compareAndExchange(null, opened);
     if (existing != null) {
       opened.close();
@@ -545,8 +545,8 @@ public final class LogSegment {
   }
 
   /**
-   * Returns the segment's age, measured in record time from its first batch, or in broker time if
-   * that batch has no timestamp.
+   * Returns the segment's age: the timestamp of the new append minus that of the segment's first
+   * batch. If that batch has no timestamp, returns the time since the segment was created.
    */
   private long ageMs(long appendTimestamp, long nowMs) {
     if (!firstTimestampKnown && size > 0) {
@@ -606,14 +606,17 @@ public final class LogSegment {
   }
 
   /**
-   * Returns an offset that is higher than every offset stored before the given file position, or -1
-   * if the offset index has no such entry.
+   * Returns an exclusive upper bound for the offsets stored before the given file position, or -1
+   * if the offset index has no entry at or after that position.
    */
   public long upperBoundOffset(int position) {
     return indexes.offsets().upperBoundOffset(position);
   }
 
-  /** Returns the calling thread's cursor over the batches between two positions. */
+  /**
+   * Returns a cursor over the batches between two file positions. The cursor is a reused
+   * thread-local object.
+   */
   public SegmentBatchHeaderCursor cursor(int from, int endPosition) {
     return SegmentBatchHeaderCursor.threadLocal().reset(path, channel(), from, endPosition);
   }

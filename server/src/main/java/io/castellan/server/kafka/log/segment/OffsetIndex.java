@@ -20,7 +20,10 @@ public final class OffsetIndex extends SparseIndex {
     super(path, baseOffset, ENTRY_BYTES, onOpen);
   }
 
-  /** Returns true if the first and last entries are plausible for a log file of this size. */
+  /**
+   * Returns true if the first and last index entries are plausible for a log file of the given
+   * size.
+   */
   boolean isValid(long logBytes) {
     int count = count();
     if (count == 0) {
@@ -67,8 +70,8 @@ public final class OffsetIndex extends SparseIndex {
   }
 
   /**
-   * Returns an offset that is higher than every offset stored before the given file position, or -1
-   * if the index has no such entry.
+   * Returns an exclusive upper bound for the offsets stored before the given file position, or -1
+   * if the index has no entry at or after that position.
    */
   long upperBoundOffset(int position) {
     int index = floor(entry -> entry.getInt(4) < position) + 1;

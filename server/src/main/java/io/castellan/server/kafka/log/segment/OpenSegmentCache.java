@@ -50,8 +50,8 @@ public final class OpenSegmentCache {
   private final Set<Path> pendingRepairs = ConcurrentHashMap.newKeySet();
 
   /**
-   * Creates a cache of open segment files that does nothing when a segment reports a missing or
-   * corrupt file.
+   * Creates a cache of open segment files without a repair callback, so reports of missing or
+   * corrupt files are ignored.
    *
    * @param maxOpenSegments the limit on segments with open files, which may be exceeded briefly
    * @param lane the lane that owns the logs

@@ -35,7 +35,8 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * A range of positions that was found to be cached at a given time; {@code until} is exclusive.
+   * A byte range of a file that was found to be in the page cache at a given time; {@code until} is
+   * exclusive.
    */
   private record CachedRange(int from, long until, long atNanos) {}
 
@@ -46,9 +47,9 @@ public final class PageCacheEstimator {
   private record AppendPosition(int position, long offset) {}
 
   /**
-   * The start of the recently appended data, which is assumed to be in the page cache. Appends are
-   * grouped into time windows. The last two windows are kept, so that starting a new one does not
-   * forget the latest appends.
+   * Marks where the recently appended data starts; that data is assumed to be in the page cache.
+   * Appends are grouped into time windows. The last two windows are kept, so that recent appends
+   * are not forgotten when a new window starts.
    *
    * @param older the first append of the previous window, if it is still recent
    * @param newer the first append of the current window
@@ -245,8 +246,9 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Remembers that a byte range is in the page cache. If it starts within a range that is already
-   * remembered, it replaces that range. Otherwise the oldest range is dropped if the list is full.
+   * Remembers that a byte range is in the page cache. If the new range starts within a remembered
+   * range, it replaces that one. Otherwise it is added, and the oldest range is dropped if too many
+   * are remembered.
    */
   private void addCachedRange(CachedRange newest) {
     List<CachedRange> kept = new ArrayList<>(List.of(newest));
@@ -267,8 +269,8 @@ public final class PageCacheEstimator {
     for (long done = 0; done < size; ) {
       long transferred = file.transferTo(position + done, size - done, devNull);
       if (transferred <= 0) {
-        // The file was truncated concurrently. Just stop here, because sending the Fetch response
-        // detects the truncation.
+        // The file was truncated concurrently. No error is needed here, because the code that sends
+        // the Fetch response detects the truncation.
         break;
       }
       done += transferred;

@@ -120,8 +120,8 @@ public final class PostRecoverySegmentCrcCheck {
   }
 
   /**
-   * Returns the end position of the valid batches, which is below {@code targetPosition} only if a
-   * batch is corrupt.
+   * Returns the file position at which the valid batches end. It is below {@code targetPosition}
+   * only if a batch is corrupt.
    */
   private int endOfValidBatches(SegmentBatchHeaderCursor cursor, int start, int targetPosition) {
     cursor.reset(segment.path(), segment.channel(), start, endPosition);

@@ -53,7 +53,7 @@ public final class SegmentIndexes {
     return valid;
   }
 
-  /** Returns true if every entry refers to an offset below this one. */
+  /** Returns true if every index entry refers to an offset below {@code endOffset}. */
   public boolean allEntriesBelow(long endOffset) {
     List<AbortedTxn> aborted = txns.all();
     return offsets.lastOffset() < endOffset
@@ -70,8 +70,9 @@ public final class SegmentIndexes {
 
   /**
    * Clears the indexes for a rebuild, which ends with {@link #finishRebuild}. Until then the offset
-   * index has a temporary file name. If the broker crashes during the rebuild, the next startup
-   * deletes that file and rebuilds again, instead of trusting an incomplete transaction index.
+   * index has a temporary file name, which marks the rebuild as unfinished. After a crash, the next
+   * startup deletes that file and rebuilds all indexes, so an incomplete transaction index is never
+   * used.
    */
   SegmentIndexes clear() {
     offsets.delete();

@@ -42,7 +42,7 @@ public abstract class SparseIndex {
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(MAX_ENTRY_BYTES));
 
   /**
-   * A snapshot of the visible entries.
+   * A snapshot of the index entries that readers can see.
    *
    * @param inFile the number of entries in the file
    * @param tail the buffered entries that follow them, in file format
@@ -247,8 +247,8 @@ public abstract class SparseIndex {
       while (bytes.hasRemaining()) {
         position += file.write(bytes, position);
       }
-      // Truncate the index file after its last entry. A previous broker process may have left it
-      // longer, by preallocating it or by truncating its segment.
+      // Truncate the index file after its last entry. The file can be longer if a previous broker
+      // process preallocated it or truncated the log segment.
       if (file.size() > position) {
         file.truncate(position);
       }
@@ -333,7 +333,7 @@ public abstract class SparseIndex {
     }
     FileChannel opened =
         FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE, option);
-    // If two readers race to open the file, the loser uses the winner's channel.
+    // If another reader opened the file first, close this channel and use that reader's channel.
     FileChannel existing = channel.compareAndExchange(null, opened);
     if (existing == null) {
       onOpen.run();

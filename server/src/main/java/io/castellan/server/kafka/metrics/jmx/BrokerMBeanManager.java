@@ -124,7 +124,7 @@ public final class BrokerMBeanManager implements AutoCloseable {
   }
 
   /**
-   * Creates a meter that is ticked until the MBean with this name is removed.
+   * Creates a meter whose rates are updated periodically until the MBean with this name is removed.
    *
    * @param count supplies the total so far; must be thread-safe
    */

@@ -11,7 +11,9 @@ final class EwmaMeter {
   /** The interval at which {@link #tick} should be called. */
   static final long TICK_MS = 5000;
 
-  /** The minimum time between two ticks. A shorter interval gives no meaningful rate. */
+  /**
+   * The minimum time between two updates of the rates. A shorter interval gives no meaningful rate.
+   */
   private static final double MIN_TICK_SECONDS = 1;
 
   private static final double ONE_MINUTE_ALPHA = alpha(1);

@@ -112,7 +112,7 @@ final class KafkaMetricMBean implements DynamicMBean {
     return value.get();
   }
 
-  /** Skips unknown attribute names, as the interface specifies. */
+  /** Returns the named attributes. Unknown names are skipped, as the JMX interface specifies. */
   @Override
   public AttributeList getAttributes(String[] names) {
     AttributeList list = new AttributeList(names.length);

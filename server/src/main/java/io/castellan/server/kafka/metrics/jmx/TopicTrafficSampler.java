@@ -47,7 +47,10 @@ final class TopicTrafficSampler {
     positions.put(topicPartition, current);
   }
 
-  /** Returns the counts of the topics that this broker leads or has led. */
+  /**
+   * Returns the incoming message and byte counts of each topic that has or had a partition led by
+   * this broker.
+   */
   Map<String, Counts> topics() {
     return topics;
   }

@@ -225,7 +225,7 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   @Test
-  void reassignsPartitionStepByStep() {
+  void reassignmentAddsNewReplicaToIsrBeforeRemovingOldOne() {
     start(brokers(1, 2, 3), List.of(1, 2), state(1, 5, 1, 2));
     Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3), List.of(1));
     lastOutput = controller.onReassignment(T0, List.of(3, 2));
@@ -463,7 +463,7 @@ final class ControllerIsrAndReassignmentTest {
    * controller is still writing a new replica assignment.
    */
   @Test
-  void doesNotDeleteReplicaThatBecameTheOnlyIsrMember() {
+  void cancelledReassignmentKeepsAddedReplicaThatConcurrentlyBecameOnlyIsrMember() {
     start(brokers(1, 2, 4), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);
@@ -560,7 +560,7 @@ final class ControllerIsrAndReassignmentTest {
    * empty log. As leader, it would then make the other replicas truncate their logs.
    */
   @Test
-  void addedReplicaIsNotMarkedNewOnceItIsInIsr() {
+  void isNewFlagIsClearedOnceAddedReplicaHasJoinedIsr() {
     start(brokers(1, 2, 3), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(2, 3));
     controller.onTopicWritten("t", 1);
@@ -607,7 +607,7 @@ final class ControllerIsrAndReassignmentTest {
 
   /** Models a log that could not be created for lack of disk space and later recovers. */
   @Test
-  void reelectsReplicaAfterItsLogRecovers() {
+  void reelectsReplicaOnceItNoLongerReportsStorageError() {
     start(brokers(1), List.of(1), state(1, 5, 1));
     lastOutput = controller.onLeaderAndIsrResponse(1, Map.of(T0, true));
     assertEquals(

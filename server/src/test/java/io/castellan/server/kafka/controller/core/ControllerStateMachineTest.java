@@ -202,7 +202,7 @@ final class ControllerStateMachineTest {
         applyToImage(controller.onBrokersChanged(brokers(2))).writes());
   }
 
-  /** Covers eligible leader replicas (KIP-966). */
+  /** Tests how the controller tracks eligible leader replicas (KIP-966). */
   @Test
   void tracksEligibleLeaderReplicasWhileIsrIsBelowMinIsr() {
     minIsr = 2;
@@ -224,7 +224,10 @@ final class ControllerStateMachineTest {
         "the ELR is cleared because broker 1 can now acknowledge alone");
   }
 
-  /** Covers unclean shutdown handling (KIP-966). */
+  /**
+   * A broker that shut down uncleanly may have lost records, even if it was the last ISR member
+   * (KIP-966).
+   */
   @Test
   void doesNotElectLastIsrMemberAfterItsUncleanShutdown() {
     minIsr = 2;
@@ -243,7 +246,10 @@ final class ControllerStateMachineTest {
     assertEquals(List.of(T0), output.skippedLeaderCandidates());
   }
 
-  /** Covers unclean shutdown handling (KIP-966). */
+  /**
+   * After an unclean shutdown, a replica may have lost records that an offline ISR member still has
+   * (KIP-966).
+   */
   @Test
   void waitsForOfflineIsrMemberInsteadOfElectingReplicaWithPossibleDataLoss() {
     start(brokers(2), List.of(topicWithState("t", List.of(1, 2, 3), state(-1, 5, 1, 3), 12)));
@@ -274,8 +280,8 @@ final class ControllerStateMachineTest {
   }
 
   /**
-   * A broker's registration reports that it may have lost records, and the previous controller may
-   * have stopped before it acted on that report.
+   * A broker's registration reports that the broker may have lost records. The new controller must
+   * act on that report, because the previous controller may have stopped before doing so.
    */
   @Test
   void newControllerMovesLeadershipAwayFromBrokerThatMayHaveLostData() {
@@ -477,8 +483,8 @@ final class ControllerStateMachineTest {
   }
 
   /**
-   * If the new controller published the topic, replicas that the previous controller deleted would
-   * be recreated empty.
+   * If the new controller sent the partly deleted topic to the brokers, they would recreate the
+   * already deleted replicas as empty logs.
    */
   @Test
   void newControllerOmitsPartlyDeletedTopicFromClusterMetadata() {

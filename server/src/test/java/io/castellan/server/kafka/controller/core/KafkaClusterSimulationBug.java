@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.controller.core;
 
 /**
- * A safeguard that is disabled on purpose, to check that the simulation detects the resulting
- * failure.
+ * The bugs that can be injected into the simulation, to check that it detects them. Each one
+ * disables a safeguard.
  */
 enum KafkaClusterSimulationBug {
-  /** All safeguards are enabled. */
+  /** No bug is injected. */
   NONE,
   /** Injected bug: the controller's ZooKeeper writes are not fenced by the controller epoch. */
   UNFENCED_CONTROLLER_WRITES,

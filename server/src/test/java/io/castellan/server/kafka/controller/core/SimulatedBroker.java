@@ -52,7 +52,10 @@ final class SimulatedBroker {
    */
   private boolean possibleDataLoss;
 
-  /** Whether a controller has seen the possible-data-loss flag during this incarnation. */
+  /**
+   * Whether a controller has seen this broker's possible-data-loss flag since the broker last
+   * started.
+   */
   private boolean dataLossReported;
 
   @Nullable SimulatedController controller;

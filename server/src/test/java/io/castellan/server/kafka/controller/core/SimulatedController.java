@@ -338,8 +338,8 @@ final class SimulatedController {
   }
 
   /**
-   * Writes with a check of the controller epoch. If the check fails, another controller was elected
-   * and this one stops.
+   * Writes to ZooKeeper on condition that the controller epoch is unchanged. If it has changed,
+   * another controller was elected and this one stops.
    */
   private <T> void fencedWrite(Supplier<T> write, Consumer<T> done) {
     session.call(

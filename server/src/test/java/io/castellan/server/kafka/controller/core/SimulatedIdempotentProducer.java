@@ -43,7 +43,7 @@ final class SimulatedIdempotentProducer {
     send();
   }
 
-  /** Returns a record value for a producer that is not idempotent. */
+  /** Returns the value of a record written by a non-idempotent producer. */
   static long unsequencedRecord(int broker, long count) {
     return MAX_SEQUENCE * broker + count;
   }

@@ -101,8 +101,9 @@ final class SimulatedPartitionReplica {
   }
 
   /**
-   * Returns the end offset that the leader reports, or null while an earlier leader may have
-   * reported a higher one (KIP-207).
+   * Returns the end offset that the leader reports to consumers. Returns null while the high
+   * watermark is below the start of the leader epoch, because an earlier leader may have reported a
+   * higher end offset (KIP-207).
    */
   @Nullable Long reportedEndOffset(
       SimulatedConsumerIsolationLevel isolation, KafkaClusterSimulationBug injectedBug) {

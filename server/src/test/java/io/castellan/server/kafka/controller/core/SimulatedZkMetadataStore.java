@@ -48,8 +48,8 @@ final class SimulatedZkMetadataStore {
   }
 
   /**
-   * A client session. Requests and responses stay in order, and requests are dropped once it
-   * expires.
+   * A simulated ZooKeeper session. Requests and responses stay in order, and requests are dropped
+   * once the session expires.
    */
   final class Session {
     private final SimulationEventScheduler.FifoChannel toServer = scheduler.new FifoChannel(8);

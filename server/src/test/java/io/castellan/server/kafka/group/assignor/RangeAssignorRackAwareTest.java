@@ -16,8 +16,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests rack awareness in the range assignor. Each letter is a rack, and a member's rack is the
- * first letter of its id.
+ * Tests rack awareness in the range assignor. Racks have one-letter names, and a member's rack is
+ * the first letter of its id.
  */
 class RangeAssignorRackAwareTest {
   private static final Uuid A = new Uuid(0, 1);

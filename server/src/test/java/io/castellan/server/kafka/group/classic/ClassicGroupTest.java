@@ -458,7 +458,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void failedStaticRejoinDoesNotBlockOtherMembers() {
+  void failedLogWriteForStaticMemberRejoinDoesNotBlockNewMembersJoin() {
     ClassicJoinGroupResult first = join(request("", "i1", "range")).get();
     syncStatic(first, "i1", Map.of());
     holdStores = true;

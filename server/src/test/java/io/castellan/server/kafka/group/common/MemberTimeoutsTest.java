@@ -29,7 +29,7 @@ class MemberTimeoutsTest {
   }
 
   @Test
-  void restartsExpiredRebalanceTimeoutIfMemberHeartbeatsBeforeBeingRemoved() {
+  void lateHeartbeatRestartsExpiredRebalanceTimeout() {
     join("m", 10_000);
     timeouts.onReconciled("m", STABLE, REVOKING, 100);
     assertEquals(List.of("m"), timeouts.pollExpired(100));
@@ -53,7 +53,7 @@ class MemberTimeoutsTest {
   }
 
   @Test
-  void queuedExpirySkipsMembersThatHaveSinceSentHeartbeatOrLeft() {
+  void timedOutMemberIsNotRemovedIfItHeartbeatsOrLeavesFirst() {
     List.of("left", "renewed", "silent").forEach(memberId -> join(memberId, 100));
     List<String> removed = new ArrayList<>();
     GroupCoordinatorOperation expiry =

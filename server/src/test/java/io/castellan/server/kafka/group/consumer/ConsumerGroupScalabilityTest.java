@@ -65,8 +65,8 @@ class ConsumerGroupScalabilityTest {
   }
 
   /**
-   * A hundred members are replaced every second, and one assignor run covers all of them. The test
-   * bounds the amortized cost per heartbeat.
+   * A hundred members are replaced every second, and the assignor runs once for all hundred
+   * changes. The test limits the average number of bytes allocated per heartbeat.
    */
   @Test
   void heartbeatAllocationIsBoundedWithTenThousandChurningMembers() {

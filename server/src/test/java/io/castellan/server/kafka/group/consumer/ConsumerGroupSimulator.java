@@ -103,7 +103,10 @@ final class ConsumerGroupSimulator {
   /** The offset commits that were acknowledged to members. */
   private final Map<TopicPartition, Long> committed = new HashMap<>();
 
-  /** Whether the log has offsets whose append was reported to the coordinator as failed. */
+  /**
+   * Whether the log contains offset commits that were written even though their append was reported
+   * to the coordinator as failed.
+   */
   private boolean hasUnacknowledgedOffsets;
 
   private GroupCoordinatorShard shard;

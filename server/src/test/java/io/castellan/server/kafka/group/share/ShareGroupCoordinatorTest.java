@@ -236,7 +236,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void deletingGroupAlsoDeletesRecordsThatTimedOutJoinMayHaveWritten() {
+  void groupDeletionWritesTombstonesForJoinWhoseLogWriteTimedOut() {
     heartbeat("a", 0);
     Set<Bytes> keys = keys(appends.element().records());
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);

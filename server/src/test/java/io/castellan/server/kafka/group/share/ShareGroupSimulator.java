@@ -57,7 +57,10 @@ final class ShareGroupSimulator {
   private ClusterImage image = ClusterImage.empty("c");
   private int partitionCount;
 
-  /** Whether the log may have records whose append was reported as failed. */
+  /**
+   * Whether the log may contain records that were written even though their append was reported as
+   * failed.
+   */
   private boolean logMayDiverge;
 
   private boolean deleting;

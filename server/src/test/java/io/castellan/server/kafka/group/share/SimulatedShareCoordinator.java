@@ -29,7 +29,7 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   private final List<Runnable> inFlight = new ArrayList<>();
   private final List<Runnable> delayed = new ArrayList<>();
 
-  /** The in-flight requests that are initializations. */
+  /** The in-flight requests that initialize share partition state. */
   private final Set<Runnable> initRequests = new HashSet<>();
 
   /** The share partitions whose deletion the group has requested. */
@@ -38,7 +38,10 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   /** Disables fault injection. */
   boolean faultsDisabled;
 
-  /** Disables the invariant checks, because the group's own log is corrupt. */
+  /**
+   * Whether the invariant checks are disabled because the simulation has corrupted the group
+   * coordinator's log.
+   */
   boolean checksDisabled;
 
   private record State(int epoch, boolean isConsumed) {}

@@ -238,7 +238,7 @@ class StickyTaskAssignorTest {
     return retained;
   }
 
-  /** Asserts that moving any standby task would not improve the balance. */
+  /** Asserts that no move of a single standby task would improve the balance. */
   private static void assertStandbysBalanced(
       Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned, Map<String, String> members) {
     Set<String> onProcess = new HashSet<>();
@@ -295,7 +295,7 @@ class StickyTaskAssignorTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void assigningAgainWithUnchangedTaggedMembersMovesNoTasks(long seed) {
+  void rerunningAssignorWithUnchangedMembersAndClientTagsMovesNoTasks(long seed) {
     Random random = new Random(seed);
     List<ConfiguredTopology.ConfiguredSubtopology> subtopologies =
         List.of(subtopology("0", 1 + random.nextInt(12), true));

@@ -53,7 +53,10 @@ final class StreamsGroupSimulator {
 
   private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
 
-  /** Whether the log may have records whose append was reported as failed. */
+  /**
+   * Whether the log may contain records that were written even though their append was reported as
+   * failed.
+   */
   private boolean logMayDiverge;
 
   /**

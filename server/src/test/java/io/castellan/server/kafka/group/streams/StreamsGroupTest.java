@@ -405,7 +405,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void deletingGroupAlsoDeletesRecordsLeftByTimedOutJoin() {
+  void groupDeletionWritesTombstonesForJoinWhoseLogWriteTimedOut() {
     simulator.send(join("a", null, 0), response -> {});
     simulator.timeOutNextAppend();
 
@@ -477,7 +477,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void returnsPartitionsByUserEndpoint() {
+  void heartbeatResponseListsPartitionsOfEachInteractiveQueryEndpoint() {
     send(join("a", null, 0));
     Response response = send(heartbeat("a", null, 2, null));
 

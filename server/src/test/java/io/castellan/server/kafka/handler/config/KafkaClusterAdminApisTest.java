@@ -575,7 +575,7 @@ final class KafkaClusterAdminApisTest {
         ApiKey.FIND_COORDINATOR, version, new FindCoordinator.Request("g", keyType, List.of("g")));
   }
 
-  // the API key determines the response type
+  // The warning is suppressed because the API key determines the response type.
   @SuppressWarnings("TypeParameterUnusedInFormals")
   private <R extends Record> R call(ApiKey api, int version, Record request) throws Exception {
     return harness.call(api, version, request);

@@ -33,7 +33,7 @@ class UpdateMetadataDeltaBuilderTest {
   }
 
   @Test
-  void distinguishesFailedLogDirFromDeadBroker() {
+  void offlineReplicaCountsAsLogDirFailureOnlyIfItsBrokerIsLive() {
     applyUpdate(
         ID,
         new UpdateMetadata.Request.PartitionState(

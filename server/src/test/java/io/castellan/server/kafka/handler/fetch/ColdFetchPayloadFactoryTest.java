@@ -54,7 +54,7 @@ class ColdFetchPayloadFactoryTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void sendsRecordsFromDiskUnthrottledAndPrefetchesIfNoConsumerReadsLogTail() throws Exception {
+  void fetchFromDiskIsUnthrottledAndReadsAheadIfNoConsumerReadsLogTail() throws Exception {
     int third = stored.length / 3;
     file.force(false);
     Process evict =
@@ -87,7 +87,7 @@ class ColdFetchPayloadFactoryTest {
   }
 
   @Test
-  void throttlesChunksThatAreBufferedForTlsConnections() throws IOException {
+  void throttlesFetchFromDiskWhenRecordsAreCopiedToBuffersForTls() throws IOException {
     takeAll(((Streamable) pacedPayload()).stream());
     assertTrue(parts.stream().allMatch(ByteBuf.class::isInstance));
     assertArrayEquals(stored, sent());

@@ -63,7 +63,7 @@ class ColdFetchSchedulerTest {
   }
 
   @Test
-  void neverThrottlesFetchesFromDiskWhenTheirTimeLimitIs100Percent() {
+  void fetchesFromDiskAreNotThrottledWhenAllowed100PercentOfEventLoopTime() {
     ColdFetchScheduler unlimited = new ColdFetchScheduler(this::schedule, clock, 100);
     unlimited.onTailRead();
     assertFalse(unlimited.isThrottling());
@@ -71,7 +71,7 @@ class ColdFetchSchedulerTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, 50_000, 1_000_000})
-  void coldFetchesGetConfiguredTimeShareEvenIfEventLoopRunsLate(long lateNanos) {
+  void fetchesFromDiskGetConfiguredShareOfTimeEvenIfEventLoopRunsLate(long lateNanos) {
     backfill("a");
     backfill("b");
     while (clock.nanoTime() < SECOND_NANOS) {

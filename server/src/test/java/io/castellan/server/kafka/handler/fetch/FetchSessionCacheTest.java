@@ -66,7 +66,7 @@ class FetchSessionCacheTest {
   }
 
   @Test
-  void responseIncludesPartitionWhileItHasErrorAndOnceAfterErrorClears() {
+  void incrementalFetchRepeatsPartitionErrorAndReportsRecoveryOnce() {
     int id = fullFetch(1).sessionId();
     for (int epoch = 1; epoch < 3; epoch++) {
       FetchContext context = open(id, epoch, List.of());
@@ -152,7 +152,7 @@ class FetchSessionCacheTest {
   }
 
   @Test
-  void notifiesDelayedFetchOnlyForNewRecords() {
+  void wakesDelayedFetchOnlyWhenNewRecordsArrive() {
     int id = fullFetch(2).sessionId();
     FetchContext context = open(id, 1, List.of());
     List<FetchRequestPartition> all = context.partitions();

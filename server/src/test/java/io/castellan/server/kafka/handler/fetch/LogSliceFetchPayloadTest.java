@@ -110,7 +110,7 @@ class LogSliceFetchPayloadTest {
   }
 
   @Test
-  void sendsFileRegionsWhenTotalExceedsCopyLimit() throws Exception {
+  void usesZeroCopyWhenFetchResponseIsTooLargeToCopy() throws Exception {
     send(
         new LogSliceFetchPayload(slice(20_000)),
         new LogSliceFetchPayload(slice(20_000)),

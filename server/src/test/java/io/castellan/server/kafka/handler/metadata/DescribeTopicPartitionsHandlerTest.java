@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that page boundaries match those of an Apache Kafka 4.4.0 broker. */
+/**
+ * Tests that DescribeTopicPartitions splits its results into the same pages as an Apache Kafka
+ * 4.4.0 broker does.
+ */
 final class DescribeTopicPartitionsHandlerTest {
   private final KafkaHandlerTestHarness harness = new KafkaHandlerTestHarness();
 
@@ -72,7 +75,10 @@ final class DescribeTopicPartitionsHandlerTest {
     }
   }
 
-  /** Returns all partitions, with a bar between pages. */
+  /**
+   * Reads every DescribeTopicPartitions page and returns the partitions as one string, with {@code
+   * |} between pages.
+   */
   private String pages(int limit) throws Exception {
     StringJoiner pages = new StringJoiner(" | ");
     Request.Cursor cursor = null;

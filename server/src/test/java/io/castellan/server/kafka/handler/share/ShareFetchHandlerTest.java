@@ -278,7 +278,7 @@ class ShareFetchHandlerTest {
   }
 
   @Test
-  void shareFetchDoesNotAcquireConcurrentlyReleasedRecordThatItsResponseOmits() throws Exception {
+  void recordReleasedDuringShareFetchIsNotAcquiredWithoutBeingSent() throws Exception {
     HostedPartitionHandle first = broker.lead(0, 1);
     HostedPartitionHandle second = broker.lead(1, 1);
     LeaderPartitionsFixture.append(first);

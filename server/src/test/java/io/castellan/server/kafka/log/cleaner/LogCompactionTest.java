@@ -111,7 +111,8 @@ class LogCompactionTest {
   }
 
   /**
-   * Runs one compaction pass, as the log cleaner does, and returns the number of groups replaced.
+   * Runs one compaction pass, as the log cleaner does, and returns the number of segment groups
+   * that were replaced by a compacted segment.
    */
   private int compact(PartitionLogFixture test) {
     CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);

@@ -78,7 +78,7 @@ class VerificationGuardTest {
   }
 
   @Test
-  void rejectsBatchThatFinishesVerificationBeforeProducersEarlierBatch() throws Exception {
+  void batchVerifiedBeforeItsPredecessorGetsOutOfOrderSequenceError() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       VerificationGuard second = new VerificationGuard();

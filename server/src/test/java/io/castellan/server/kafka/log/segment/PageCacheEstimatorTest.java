@@ -87,7 +87,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void sequentialReadDoesNotDisplaceAnotherReadersRangeFromEstimator() throws IOException {
+  void byteRangeStillCountsAsCachedAfterAnotherReaderScansElsewhereInFile() throws IOException {
     probeAsCached(1000);
     for (int mib = 0; mib < 50; mib++) {
       probeAsCached(mib);
