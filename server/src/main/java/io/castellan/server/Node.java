@@ -17,7 +17,7 @@ import io.castellan.server.storage.BundledNativeLibraryLoader;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZooKeeperServer;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -178,17 +178,16 @@ public final class Node implements AutoCloseable {
    * Chooses the transport for the broker's ZooKeeper client. The client connects in process if
    * zookeeper.connect names only the ZooKeeper server in this JVM, and over TCP otherwise.
    */
-  private ZkServerAddressesAndTransport zkServers(
-      NettyTransport transport, ZooKeeperConnect connect) {
+  private ZkClientConnectionConfig zkServers(NettyTransport transport, ZooKeeperConnect connect) {
     List<HostPort> servers = connect.servers();
     ZooKeeperServer localServer = zooKeeperServer;
     if (localServer != null
         && servers.size() == 1
         && isLocalServer(servers.get(0), localServer.address())) {
-      return ZkServerAddressesAndTransport.inProcess(
+      return ZkClientConnectionConfig.inProcess(
           localServer.localEventLoops(), localServer.localAddress());
     }
-    return ZkServerAddressesAndTransport.tcp(
+    return ZkClientConnectionConfig.tcp(
         transport.withSecurity(
             connect.tls() == null
                 ? ChannelSecurityInitializer.NONE

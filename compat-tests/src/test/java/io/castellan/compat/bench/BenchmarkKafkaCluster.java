@@ -5,7 +5,7 @@ import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
 
   private final boolean apache;
   private final List<String> brokerConfig;
-  private final TempWorkspace workspace;
+  private final TempServerDirectories workspace;
   private final int zooKeeperPort = PortAllocator.free();
   private final ServerProcess zooKeeper;
   private final List<Integer> ports = new ArrayList<>();
@@ -36,7 +36,7 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
   BenchmarkKafkaCluster(boolean apache, String name, List<String> brokerConfig) {
     this.apache = apache;
     this.brokerConfig = brokerConfig;
-    this.workspace = new TempWorkspace("bench-" + name);
+    this.workspace = new TempServerDirectories("bench-" + name);
     this.zooKeeper =
         CastellanProcessLauncher.zooKeeper(workspace.directory("zookeeper"), zooKeeperPort);
     for (int id = 0; id < BROKERS; id++) {

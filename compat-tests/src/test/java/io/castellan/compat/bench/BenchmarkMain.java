@@ -3,7 +3,7 @@ package io.castellan.compat.bench;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -137,7 +137,7 @@ public final class BenchmarkMain {
       }
     }
     if (phases.contains(BenchmarkPhase.OFFSETS)) {
-      new OffsetLoadBenchmark(loadGenerator).run(this::add);
+      new CommittedOffsetLoadingBenchmark(loadGenerator).run(this::add);
     }
     if (phases.contains(BenchmarkPhase.REPLICATE)) {
       new ReplicationBenchmark(loadGenerator).run(this::add);
@@ -168,7 +168,7 @@ public final class BenchmarkMain {
       manyPartitions.startupAndMemory().forEach(this::add);
     }
     if (phases.contains(BenchmarkPhase.COLD)) {
-      new ColdReadBenchmark(loadGenerator).run(this::add);
+      new CatchUpReadInterferenceBenchmark(loadGenerator).run(this::add);
     }
     LargeDataTreeBenchmark largeTrees = new LargeDataTreeBenchmark(loadGenerator);
     if (phases.contains(BenchmarkPhase.SNAPSHOT)) {
@@ -185,7 +185,7 @@ public final class BenchmarkMain {
   }
 
   private void runSharedServerPhases(Set<BenchmarkPhase> phases) {
-    try (TempWorkspace workspace = new TempWorkspace("bench");
+    try (TempServerDirectories workspace = new TempServerDirectories("bench");
         ZkAndBrokerProcesses apacheServers = startApache(workspace);
         ZkAndBrokerProcesses castellanServers = startCastellan(workspace)) {
       BenchmarkTarget apache = new BenchmarkTarget("apache", apacheServers);
@@ -228,7 +228,7 @@ public final class BenchmarkMain {
     }
   }
 
-  static ZkAndBrokerProcesses startApache(TempWorkspace workspace) {
+  static ZkAndBrokerProcesses startApache(TempServerDirectories workspace) {
     return startApache(workspace.directory("apache"));
   }
 
@@ -241,7 +241,7 @@ public final class BenchmarkMain {
     return ZkAndBrokerProcesses.kraft(ApacheRelease.KAFKA_4_4_0, directory, KAFKA_JVM);
   }
 
-  static ZkAndBrokerProcesses startCastellan(TempWorkspace workspace) {
+  static ZkAndBrokerProcesses startCastellan(TempServerDirectories workspace) {
     return startCastellan(workspace.directory("castellan"));
   }
 
@@ -257,7 +257,7 @@ public final class BenchmarkMain {
     double apache = Double.MAX_VALUE;
     double castellan = Double.MAX_VALUE;
     for (int i = 0; i < STARTS; i++) {
-      try (TempWorkspace workspace = new TempWorkspace("bench-start")) {
+      try (TempServerDirectories workspace = new TempServerDirectories("bench-start")) {
         try (ZkAndBrokerProcesses servers = startApache(workspace)) {
           apache = Math.min(apache, BenchmarkTarget.seconds(servers.startTime()));
         }

@@ -7,7 +7,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
@@ -26,12 +26,12 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final boolean apache;
-  private final TempWorkspace workspace;
+  private final TempServerDirectories workspace;
   private final List<Integer> clientPorts = new ArrayList<>();
   private final List<String> config = new ArrayList<>(List.of("initLimit=10", "syncLimit=5"));
   private final ServerProcess[] servers = new ServerProcess[SERVER_COUNT];
 
-  BenchmarkZkEnsemble(boolean apache, TempWorkspace workspace, String... extraConfig) {
+  BenchmarkZkEnsemble(boolean apache, TempServerDirectories workspace, String... extraConfig) {
     this.apache = apache;
     this.workspace = workspace;
     for (int id = 1; id <= SERVER_COUNT; id++) {

@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -29,7 +29,8 @@ final class EndToEndLatencyBenchmark {
    * The tail latencies of one server, each the median over several benchmark rounds. The median is
    * used instead of the best round, so that the server's own pauses are included.
    *
-   * @param machineP99Micros the p99 of a {@link LoopbackLatencyBaseline} run immediately afterwards
+   * @param machineP99Micros the p99 of a {@link LoopbackLatencyBenchmark} run immediately
+   *     afterwards
    */
   record TailLatency(double p99Micros, double p999Micros, double machineP99Micros) {}
 
@@ -69,7 +70,7 @@ final class EndToEndLatencyBenchmark {
   }
 
   private TailLatency measureInIsolation(Function<Path, ZkAndBrokerProcesses> start) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-latency");
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-latency");
         ZkAndBrokerProcesses servers = start.apply(workspace.directory("servers"))) {
       return measure(servers.bootstrap(), "1");
     }
@@ -84,7 +85,7 @@ final class EndToEndLatencyBenchmark {
     return new TailLatency(
         median(rounds, round -> round[1]),
         median(rounds, round -> round[2]),
-        LoopbackLatencyBaseline.p99(RATE, SECONDS - WARM_UP_SECONDS));
+        LoopbackLatencyBenchmark.p99(RATE, SECONDS - WARM_UP_SECONDS));
   }
 
   private double[] runRound(String bootstrap, String acks) {

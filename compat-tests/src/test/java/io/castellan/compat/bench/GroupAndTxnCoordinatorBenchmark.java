@@ -2,7 +2,7 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.client.MeasureOffsetCommitRate;
 import io.castellan.compat.client.MeasureTransactionRate;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
@@ -30,7 +30,7 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
   private static final int REBALANCE_ROUNDS = 12;
 
   private final BenchmarkLoadGenerator loadGenerator;
-  private final TempWorkspace workspace = new TempWorkspace("bench-coordinators");
+  private final TempServerDirectories workspace = new TempServerDirectories("bench-coordinators");
   private final BenchmarkTarget apache;
   private final BenchmarkTarget castellan;
 

@@ -8,7 +8,7 @@ import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -78,7 +78,7 @@ final class LargeDataTreeBenchmark {
   }
 
   private Footprint measureFootprint(boolean apache) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-tree")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-tree")) {
       Path directory = workspace.directory(apache ? "apache" : "castellan");
       int port = PortAllocator.free();
       double bytes;
@@ -115,7 +115,7 @@ final class LargeDataTreeBenchmark {
   }
 
   private double writesDuringSnapshots(boolean apache) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-snapshot")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-snapshot")) {
       Path directory = workspace.directory(apache ? "apache" : "castellan");
       int port = PortAllocator.free();
       try (ServerProcess server = start(apache, directory, port, SNAP_COUNT)) {
@@ -140,7 +140,7 @@ final class LargeDataTreeBenchmark {
   }
 
   private static double bytesPerWatch(boolean apache) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-watch")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-watch")) {
       int port = PortAllocator.free();
       // Run the client in its own JVM, because its ZooKeeper session and watches last as long as
       // that JVM.

@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ final class ManyPartitionsBenchmark {
   }
 
   private double creationSeconds(String name, Function<Path, ZkAndBrokerProcesses> start) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-partitions");
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-partitions");
         ZkAndBrokerProcesses servers = start.apply(workspace.directory(name))) {
       BenchmarkTarget target = new BenchmarkTarget(name, servers);
       loadGenerator.timeCreation(target, "warm-up", 1);
@@ -82,7 +82,7 @@ final class ManyPartitionsBenchmark {
   }
 
   private double restartSeconds(String name, Function<Path, ZkAndBrokerProcesses> start) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-restart")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-restart")) {
       Path directory = workspace.directory(name);
       try (ZkAndBrokerProcesses servers = start.apply(directory)) {
         BenchmarkTarget target = new BenchmarkTarget(name, servers);
@@ -155,7 +155,7 @@ final class ManyPartitionsBenchmark {
 
   private Footprint measureFootprint(
       String name, Function<Path, ZkAndBrokerProcesses> start, int partitions) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-many")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-many")) {
       Path directory = workspace.directory(name);
       long before;
       try (ZkAndBrokerProcesses servers = start.apply(directory)) {

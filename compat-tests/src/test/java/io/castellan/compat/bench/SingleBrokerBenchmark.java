@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,7 +38,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
 
   private final BenchmarkLoadGenerator loadGenerator;
   private final Consumer<BenchmarkResult> rows;
-  private final TempWorkspace workspace = new TempWorkspace("bench-brokers");
+  private final TempServerDirectories workspace = new TempServerDirectories("bench-brokers");
   private final BenchmarkTarget castellan;
   private final List<BenchmarkTarget> targets;
 

@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
@@ -99,7 +99,7 @@ final class ZkEnsembleBenchmark {
   }
 
   private Measurements measure(boolean apache) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-ensemble");
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-ensemble");
         BenchmarkZkEnsemble servers = new BenchmarkZkEnsemble(apache, workspace)) {
       String connect = servers.connectString();
       load(connect, "create", WRITES, 0);
@@ -111,7 +111,9 @@ final class ZkEnsembleBenchmark {
       double cpuMicros = cpuMicros(servers, connect);
       double p999AtLowRate = p999(servers, LOW_RATE);
       double p999OfDisk =
-          median(() -> FsyncLatencyBaseline.p999(workspace, LOW_RATE, TIMED_SECONDS), TIMED_ROUNDS);
+          median(
+              () -> DiskFsyncLatencyBenchmark.p999(workspace, LOW_RATE, TIMED_SECONDS),
+              TIMED_ROUNDS);
       double p999 = p999(servers, WRITE_RATE);
       servers.restart(FREQUENT_SNAPSHOTS);
       load(servers.connectString(), "set", WRITES, 0);
@@ -176,7 +178,7 @@ final class ZkEnsembleBenchmark {
   }
 
   private static double medianElection(boolean apache) {
-    try (TempWorkspace workspace = new TempWorkspace("bench-election");
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-election");
         BenchmarkZkEnsemble servers = new BenchmarkZkEnsemble(apache, workspace)) {
       double[] tookMs =
           DoubleStream.generate(servers::replaceLeader).limit(ELECTIONS).sorted().toArray();

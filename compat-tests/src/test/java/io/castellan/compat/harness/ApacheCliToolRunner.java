@@ -124,7 +124,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
       }
       return run;
     } catch (IOException e) {
-      String log = ServerOutputTailReader.of(running.log, 40);
+      String log = ServerLogFileTailReader.of(running.log, 40);
       close();
       throw new UncheckedIOException(release.id() + " tool host JVM exited: " + log, e);
     }

@@ -227,7 +227,7 @@ public final class ApacheServerLauncher {
                 + " storage format failed with exit code "
                 + status
                 + "\n"
-                + ServerOutputTailReader.of(log, 40));
+                + ServerLogFileTailReader.of(log, 40));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

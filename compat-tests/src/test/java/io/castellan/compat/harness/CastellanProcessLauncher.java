@@ -156,7 +156,7 @@ public final class CastellanProcessLauncher {
                       : String.join(" ", jvmOptions)),
               ready,
               START_TIMEOUT)
-          .withLogErrorCheck(ServerOutputErrorCheck.of());
+          .withLogErrorCheck(ServerLogErrorScanner.of());
     }
     return start(classPath(), directory, ready, jvmOptions, commandLine);
   }
@@ -175,7 +175,7 @@ public final class CastellanProcessLauncher {
     }
     List<String> command = JavaCommandBuilder.command(flags, classPath, MAIN_CLASS, arguments);
     return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
-        .withLogErrorCheck(ServerOutputErrorCheck.of());
+        .withLogErrorCheck(ServerLogErrorScanner.of());
   }
 
   /** Runs a Castellan command-line tool, such as {@code lag}, and waits for it to exit. */

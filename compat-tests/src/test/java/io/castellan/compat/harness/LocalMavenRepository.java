@@ -109,9 +109,9 @@ final class LocalMavenRepository {
             "Failed to download Apache release jars with "
                 + command
                 + "\n"
-                + ServerOutputTailReader.of(log, 40));
+                + ServerLogFileTailReader.of(log, 40));
       }
-      TempWorkspace.delete(work);
+      TempServerDirectories.delete(work);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {

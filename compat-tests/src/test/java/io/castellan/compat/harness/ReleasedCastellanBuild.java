@@ -108,7 +108,7 @@ public record ReleasedCastellanBuild(String commit) {
     assumeTrue(exported || System.getenv("CI") != null, "commit " + commit + " is not available");
     if (!exported) {
       throw new IllegalStateException(
-          "Cannot export " + commit + ": " + ServerOutputTailReader.of(log, 10));
+          "Cannot export " + commit + ": " + ServerLogFileTailReader.of(log, 10));
     }
     runJdkTool(work, log, "jar", "xf", archive.toString());
 
@@ -146,7 +146,7 @@ public record ReleasedCastellanBuild(String commit) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", tool).toString());
     command.addAll(List.of(arguments));
-    assertEquals(0, run(directory, log, command), () -> ServerOutputTailReader.of(log, 40));
+    assertEquals(0, run(directory, log, command), () -> ServerLogFileTailReader.of(log, 40));
   }
 
   /** Runs a command and returns its exit code, or 127 if the program does not exist. */

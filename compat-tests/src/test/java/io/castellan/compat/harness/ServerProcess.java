@@ -32,7 +32,7 @@ public final class ServerProcess implements AutoCloseable {
   private final Duration startTime;
   private final Thread shutdownHook;
   private boolean exitExpected;
-  private @Nullable ServerOutputErrorCheck logErrorCheck;
+  private @Nullable ServerLogErrorScanner logErrorCheck;
 
   private ServerProcess(
       String name,
@@ -86,7 +86,7 @@ public final class ServerProcess implements AutoCloseable {
       process.onExit().join();
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
       throw new IllegalStateException(
-          e.getMessage() + ", in " + directory + "\n" + ServerOutputTailReader.of(log, 60), e);
+          e.getMessage() + ", in " + directory + "\n" + ServerLogFileTailReader.of(log, 60), e);
     }
     return new ServerProcess(
         name,
@@ -119,7 +119,7 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @return this process
    */
-  ServerProcess withLogErrorCheck(ServerOutputErrorCheck check) {
+  ServerProcess withLogErrorCheck(ServerLogErrorScanner check) {
     logErrorCheck = check;
     return this;
   }
@@ -130,7 +130,7 @@ public final class ServerProcess implements AutoCloseable {
    * @param regex matches the output lines to allow
    */
   public void expectLogError(String regex) {
-    ServerOutputErrorCheck check = logErrorCheck;
+    ServerLogErrorScanner check = logErrorCheck;
     if (check != null) {
       logErrorCheck = check.allow(regex);
     }
@@ -192,7 +192,7 @@ public final class ServerProcess implements AutoCloseable {
               + " did not exit within "
               + STOP_TIMEOUT.toSeconds()
               + " s of SIGTERM\n"
-              + ServerOutputTailReader.of(log, 60));
+              + ServerLogFileTailReader.of(log, 60));
     }
     removeShutdownHook();
     if (logErrorCheck != null) {
@@ -211,7 +211,7 @@ public final class ServerProcess implements AutoCloseable {
     exitExpected = true;
     if (!waitForExit(STOP_TIMEOUT)) {
       throw new IllegalStateException(
-          name + " did not exit and is still running\n" + ServerOutputTailReader.of(log, 60));
+          name + " did not exit and is still running\n" + ServerLogFileTailReader.of(log, 60));
     }
     removeShutdownHook();
     return process.exitValue();
@@ -243,7 +243,7 @@ public final class ServerProcess implements AutoCloseable {
                 + ", "
                 + state
                 + "\n"
-                + ServerOutputTailReader.of(log, 60));
+                + ServerLogFileTailReader.of(log, 60));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -296,7 +296,7 @@ public final class ServerProcess implements AutoCloseable {
               + " before it was "
               + action
               + "\n"
-              + ServerOutputTailReader.of(log, 60));
+              + ServerLogFileTailReader.of(log, 60));
     }
     exitExpected = true;
   }

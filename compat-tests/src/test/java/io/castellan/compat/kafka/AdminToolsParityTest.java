@@ -2,7 +2,7 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class AdminToolsParityTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("admin");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("admin");
   private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   @BeforeAll
@@ -43,7 +43,7 @@ class AdminToolsParityTest {
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2", "KAFKA_4_4_0"})
   void configsToolOutputMatchesApacheKafka(ApacheRelease release) {
     Path files = WORKSPACE.directory("files");
-    compare(release, recorder -> ConfigsCliTestScript.run(recorder, files));
+    compare(release, recorder -> KafkaConfigsCliTestCases.run(recorder, files));
   }
 
   /**
@@ -55,7 +55,7 @@ class AdminToolsParityTest {
   void consumerGroupsToolOutputMatchesApacheKafka(ApacheRelease release) {
     compare(
         release,
-        recorder -> ConsumerGroupsCliTestScript.run(recorder, WORKSPACE.directory("files")));
+        recorder -> ConsumerGroupsCliTestCases.run(recorder, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
@@ -69,14 +69,14 @@ class AdminToolsParityTest {
       })
   void consumerGroupsToolOfOldReleasesMatchesApacheKafka(ApacheRelease release) {
     compare(
-        release, recorder -> LegacyGroupsCliTestScript.run(recorder, WORKSPACE.directory("files")));
+        release,
+        recorder -> LegacyConsumerGroupsCliTestCases.run(recorder, WORKSPACE.directory("files")));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1", "KAFKA_3_9_2"})
   void deleteRecordsToolOutputMatchesApacheKafka(ApacheRelease release) {
-    compare(
-        release, recorder -> LogDirCliTestScript.run(recorder, WORKSPACE.directory("files"), 0));
+    compare(release, recorder -> LogDirCliTestCases.run(recorder, WORKSPACE.directory("files"), 0));
   }
 
   private static void compare(ApacheRelease release, Consumer<KafkaCliTranscriptRecorder> script) {

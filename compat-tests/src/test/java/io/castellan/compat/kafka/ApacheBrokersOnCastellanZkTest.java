@@ -42,8 +42,8 @@ class ApacheBrokersOnCastellanZkTest {
       ApacheRelease release, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
-        TwoApacheBrokerTestCluster pair =
-            new TwoApacheBrokerTestCluster(release, directory, "127.0.0.1:" + port)) {
+        TwoBrokerApacheKafkaCluster pair =
+            new TwoBrokerApacheKafkaCluster(release, directory, "127.0.0.1:" + port)) {
       pair.start(0);
       pair.start(1);
       pair.awaitRegistered(0, 1);
@@ -57,7 +57,7 @@ class ApacheBrokersOnCastellanZkTest {
     }
   }
 
-  private static void createAlterAndDeleteTopics(TwoApacheBrokerTestCluster pair) {
+  private static void createAlterAndDeleteTopics(TwoBrokerApacheKafkaCluster pair) {
     create(pair, "kept");
     create(pair, "gone");
     pair.runWithInput(0, ApacheCliTool.CONSOLE_PRODUCER, MESSAGES, "--topic kept");
@@ -83,7 +83,7 @@ class ApacheBrokersOnCastellanZkTest {
     pair.awaitDeleted("/config/topics/gone");
   }
 
-  private static void verifyControllerFailover(TwoApacheBrokerTestCluster pair) {
+  private static void verifyControllerFailover(TwoBrokerApacheKafkaCluster pair) {
     int killed = pair.controller();
     int other = 1 - killed;
     pair.broker(killed).kill();
@@ -100,7 +100,7 @@ class ApacheBrokersOnCastellanZkTest {
    * Pauses the controller and checks that it loses its session. A paused process keeps its
    * ZooKeeper connection open, so only the session timeout detects the pause.
    */
-  private static void verifyPausedControllerLosesSession(TwoApacheBrokerTestCluster pair) {
+  private static void verifyPausedControllerLosesSession(TwoBrokerApacheKafkaCluster pair) {
     int paused = pair.controller();
     int other = 1 - paused;
     String session = pair.session(paused);
@@ -114,11 +114,13 @@ class ApacheBrokersOnCastellanZkTest {
       // of the timeout remain when it is paused. The session may also expire late, because
       // ZooKeeper checks for expiry only once per tick.
       assertTrue(
-          elapsed.compareTo(TwoApacheBrokerTestCluster.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3))
+          elapsed.compareTo(
+                  TwoBrokerApacheKafkaCluster.SESSION_TIMEOUT.multipliedBy(2).dividedBy(3))
               > 0,
           elapsed::toString);
       assertTrue(
-          elapsed.compareTo(TwoApacheBrokerTestCluster.SESSION_TIMEOUT.plus(Duration.ofSeconds(14)))
+          elapsed.compareTo(
+                  TwoBrokerApacheKafkaCluster.SESSION_TIMEOUT.plus(Duration.ofSeconds(14)))
               < 0,
           elapsed::toString);
       pair.awaitController(other);
@@ -131,7 +133,7 @@ class ApacheBrokersOnCastellanZkTest {
     assertEquals(other, pair.controller());
   }
 
-  private static void verifyRollingRestart(TwoApacheBrokerTestCluster pair) {
+  private static void verifyRollingRestart(TwoBrokerApacheKafkaCluster pair) {
     for (int id : new int[] {0, 1}) {
       pair.broker(id).stop();
       pair.awaitRegistered(1 - id);
@@ -150,7 +152,7 @@ class ApacheBrokersOnCastellanZkTest {
     assertEquals(List.of("kept"), topics.lines().filter(topic -> !topic.startsWith("__")).toList());
   }
 
-  private static void create(TwoApacheBrokerTestCluster pair, String topic) {
+  private static void create(TwoBrokerApacheKafkaCluster pair, String topic) {
     pair.run(
         0,
         ApacheCliTool.TOPICS,

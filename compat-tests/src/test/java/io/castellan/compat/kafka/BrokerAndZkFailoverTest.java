@@ -45,7 +45,7 @@ class BrokerAndZkFailoverTest {
 
   @ParameterizedTest
   @EnumSource
-  void losesNoAcknowledgedRecords(ZkAndBrokerUnderTest layout, @TempDir Path directory) {
+  void losesNoAcknowledgedRecords(ZkAndBrokerImplementationChoice layout, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       layout.start(ensemble, ensemble.ids());
       String connect =
@@ -63,8 +63,8 @@ class BrokerAndZkFailoverTest {
             ApacheCliTool.TOPICS, "--create --topic t --partitions 3 --replication-factor 3");
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
         assertDescribeOutputsMatch(cluster, 0);
-        try (VerifyingProducers producers =
-            new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+        try (AckedRecordDurabilityVerifier producers =
+            new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
           for (boolean killed : new boolean[] {true, false}) {
             producers.awaitMore(RECORDS_PER_STEP);
             int leader = cluster.leader("t");

@@ -79,8 +79,8 @@ class BrokerFailoverTest {
         alive.put(id, start(cluster, layout, id));
       }
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
-      try (VerifyingProducers producers =
-          new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+      try (AckedRecordDurabilityVerifier producers =
+          new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
         for (int kill = 0; kill < KILLS; kill++) {
           producers.awaitMore(100);
           int victim = layout.firstVictim + random.nextInt(3 - layout.firstVictim);

@@ -6,9 +6,9 @@ import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
-import io.castellan.compat.kafka.ConsumerHeartbeatTranscriptClient.Member;
+import io.castellan.compat.kafka.RecordingConsumerGroupHeartbeatClient.Member;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
@@ -38,7 +38,7 @@ class ConsumerGroupHeartbeatParityTest {
   @Test
   void responsesMatchApacheKafka44() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
-    try (TempWorkspace workspace = new TempWorkspace("heartbeats");
+    try (TempServerDirectories workspace = new TempServerDirectories("heartbeats");
         ZkAndBrokerProcesses apache =
             ZkAndBrokerProcesses.kraft(
                 ApacheRelease.KAFKA_4_4_0,
@@ -54,8 +54,8 @@ class ConsumerGroupHeartbeatParityTest {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       Uuid topic = createTopic(connection, "t", 4);
       Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(connection));
-      ConsumerHeartbeatTranscriptClient recorder =
-          new ConsumerHeartbeatTranscriptClient(connection);
+      RecordingConsumerGroupHeartbeatClient recorder =
+          new RecordingConsumerGroupHeartbeatClient(connection);
       List.of("none", "f", "f2", "g", "s", "o").forEach(recorder::awaitCoordinator);
       invalidRequests(recorder, topic);
       twoMembers(recorder, topic);
@@ -100,7 +100,7 @@ class ConsumerGroupHeartbeatParityTest {
     return found != null && found.coordinators().get(0).errorCode() == 0;
   }
 
-  private static void invalidRequests(ConsumerHeartbeatTranscriptClient recorder, Uuid topic) {
+  private static void invalidRequests(RecordingConsumerGroupHeartbeatClient recorder, Uuid topic) {
     List<String> topics = List.of("t");
     recorder.heartbeat("an unknown group", Member.of("none", "m", 3));
     recorder.heartbeat("leaving an unknown group", Member.of("none", "m", -1));
@@ -123,7 +123,7 @@ class ConsumerGroupHeartbeatParityTest {
     recorder.heartbeat("an unknown topic", Member.of("f2", "m", 0).subscribedTo(List.of("x")));
   }
 
-  private static void twoMembers(ConsumerHeartbeatTranscriptClient recorder, Uuid topic) {
+  private static void twoMembers(RecordingConsumerGroupHeartbeatClient recorder, Uuid topic) {
     List<String> topics = List.of("t");
     recorder.heartbeat("the first member joins", Member.of("g", "a", 0).subscribedTo(topics));
     recorder.heartbeat("a minimal heartbeat", Member.of("g", "a", 2));
@@ -154,7 +154,7 @@ class ConsumerGroupHeartbeatParityTest {
     recorder.heartbeat("the second member leaves", Member.of("g", "b", -1));
   }
 
-  private static void staticMembers(ConsumerHeartbeatTranscriptClient recorder) {
+  private static void staticMembers(RecordingConsumerGroupHeartbeatClient recorder) {
     List<String> topics = List.of("t");
     recorder.heartbeat(
         "a static member", Member.of("s", "a", 0).subscribedTo(topics).withInstanceId("i"));
@@ -174,7 +174,7 @@ class ConsumerGroupHeartbeatParityTest {
   }
 
   private static void offsets(
-      ConsumerHeartbeatTranscriptClient recorder, RawKafkaConnection connection)
+      RecordingConsumerGroupHeartbeatClient recorder, RawKafkaConnection connection)
       throws IOException {
     recorder.heartbeat("a member that commits", Member.of("o", "a", 0).subscribedTo(List.of("t")));
     for (int version : List.of(8, 9)) {
@@ -197,7 +197,7 @@ class ConsumerGroupHeartbeatParityTest {
    * TxnOffsetCommit v6 is the first version that returns member epoch errors.
    */
   private static void transactionalOffsets(
-      ConsumerHeartbeatTranscriptClient recorder, RawKafkaConnection connection, Uuid topic)
+      RecordingConsumerGroupHeartbeatClient recorder, RawKafkaConnection connection, Uuid topic)
       throws IOException {
     Await.until("the transaction coordinator", TIMEOUT, () -> hasCoordinator(connection, 1));
     InitProducerId.Response[] producer = new InitProducerId.Response[1];

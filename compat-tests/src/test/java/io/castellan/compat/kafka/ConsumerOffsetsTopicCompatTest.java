@@ -134,7 +134,7 @@ class ConsumerOffsetsTopicCompatTest {
     private final String bootstrap;
     private final String group;
     private final Path directory;
-    private final ConsumerTestJournalReader journals;
+    private final RecordedConsumerHistoryReader journals;
     private ConsumerProcessLauncher consumers;
     private Map<Integer, Long> committed = new TreeMap<>();
     private Map<Path, Integer> journalLengths;
@@ -143,7 +143,7 @@ class ConsumerOffsetsTopicCompatTest {
       this.bootstrap = bootstrap;
       this.group = group;
       this.directory = Files.createDirectory(directory.resolve(group));
-      this.journals = new ConsumerTestJournalReader(this.directory);
+      this.journals = new RecordedConsumerHistoryReader(this.directory);
       this.consumers = new ConsumerProcessLauncher(bootstrap, TOPIC, group, this.directory);
       this.journalLengths = journals.lengths();
     }

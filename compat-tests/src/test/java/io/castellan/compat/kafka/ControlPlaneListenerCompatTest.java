@@ -193,8 +193,8 @@ class ControlPlaneListenerCompatTest {
       MixedApacheCastellanKafkaCluster cluster, Runnable startFollower) {
     cluster.run(1, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:0:2");
     cluster.awaitInSync("t", 3, PARTITIONS);
-    try (VerifyingProducers producers =
-        new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+    try (AckedRecordDurabilityVerifier producers =
+        new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
       producers.awaitMore(100);
       cluster.broker(2).stop();
       cluster.awaitInSync("t", 2, PARTITIONS);

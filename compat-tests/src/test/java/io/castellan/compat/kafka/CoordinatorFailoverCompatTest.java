@@ -66,7 +66,7 @@ class CoordinatorFailoverCompatTest {
       }
       try (ExactlyOnceTopicCopyVerifier copy =
           new ExactlyOnceTopicCopyVerifier(
-              TransactionalTopicCopierLauncher.of(ApacheRelease.KAFKA_3_9_2),
+              ConsumeTransformProduceLauncher.of(ApacheRelease.KAFKA_3_9_2),
               cluster.bootstrap(),
               3,
               RECORDS,

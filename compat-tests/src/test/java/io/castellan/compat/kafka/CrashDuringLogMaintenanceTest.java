@@ -62,7 +62,8 @@ class CrashDuringLogMaintenanceTest {
     ServerProcess server = start(aggressiveCleanerConfig);
     try {
       createTopic(Map.of("cleanup.policy", "compact", "segment.bytes", "50000"));
-      try (VerifyingProducers producers = new VerifyingProducers(bootstrap, TOPIC, 1, 1_000)) {
+      try (AckedRecordDurabilityVerifier producers =
+          new AckedRecordDurabilityVerifier(bootstrap, TOPIC, 1, 1_000)) {
         for (int round = 0; round < ROUNDS; round++) {
           for (String suffix : List.of(".cleaned", ".swap")) {
             producers.awaitMore(1);
@@ -90,7 +91,8 @@ class CrashDuringLogMaintenanceTest {
     ServerProcess server = start(dirs);
     try {
       createTopic(Map.of("segment.bytes", "1000000"));
-      try (VerifyingProducers producers = new VerifyingProducers(bootstrap, TOPIC, 1)) {
+      try (AckedRecordDurabilityVerifier producers =
+          new AckedRecordDurabilityVerifier(bootstrap, TOPIC, 1)) {
         producers.awaitMore(5_000);
         for (int round = 0; round < 2 * ROUNDS; round++) {
           Path from = Files.exists(a.resolve(TOPIC + "-0")) ? a : b;

@@ -12,7 +12,7 @@ import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
 class DynamicListenersParityTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("listeners");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("listeners");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ApacheRelease RELEASE = ApacheRelease.KAFKA_3_9_2;
   private static final String BROKER = "--entity-type brokers --entity-name 0";
@@ -107,7 +107,8 @@ class DynamicListenersParityTest {
         new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + addedPort, connect);
     try (ServerProcess broker = starter.start(directory, port, connect)) {
       recorder.run(ApacheCliTool.TOPICS, "--create --topic t --partitions 1");
-      try (VerifyingProducers producers = new VerifyingProducers("127.0.0.1:" + port, "t", 1)) {
+      try (AckedRecordDurabilityVerifier producers =
+          new AckedRecordDurabilityVerifier("127.0.0.1:" + port, "t", 1)) {
         producers.awaitMore(100);
         addConfig(
             recorder,

@@ -14,7 +14,7 @@ import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class EncryptedConfigCompatTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("passwords");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("passwords");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ApacheRelease RELEASE = ApacheRelease.KAFKA_3_9_2;
   private static final String KEYSTORE_PREFIX = "listener.name.ssl.ssl.keystore.";

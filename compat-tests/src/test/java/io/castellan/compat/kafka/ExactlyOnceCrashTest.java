@@ -83,10 +83,10 @@ class ExactlyOnceCrashTest {
    * @param transactionV2 whether the cluster has finalized transaction.version=2 (KIP-890)
    */
   record Client(@Nullable ApacheRelease release, boolean transactionV2) {
-    TransactionalTopicCopierLauncher launcher() throws Exception {
+    ConsumeTransformProduceLauncher launcher() throws Exception {
       return release == null
-          ? TransactionalTopicCopierLauncher.librdkafka()
-          : TransactionalTopicCopierLauncher.of(release);
+          ? ConsumeTransformProduceLauncher.librdkafka()
+          : ConsumeTransformProduceLauncher.of(release);
     }
 
     /** Returns whether every commit or abort bumps the producer epoch. */
@@ -125,7 +125,7 @@ class ExactlyOnceCrashTest {
   @MethodSource("clients")
   void transactionalClientCopiesTopicExactlyOnceDespiteClientAndBrokerCrashes(Client client)
       throws Exception {
-    TransactionalTopicCopierLauncher launcher = client.launcher();
+    ConsumeTransformProduceLauncher launcher = client.launcher();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);

@@ -35,7 +35,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
    */
   private static final int RECORDS_AFTER_TAKEOVER = 200;
 
-  private final TransactionalTopicCopierLauncher launcher;
+  private final ConsumeTransformProduceLauncher launcher;
   private final String bootstrap;
   private final int records;
   private final Path directory;
@@ -79,7 +79,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
    * @param consumerConfig the config of the clients' consumers
    */
   ExactlyOnceTopicCopyVerifier(
-      TransactionalTopicCopierLauncher launcher,
+      ConsumeTransformProduceLauncher launcher,
       String bootstrap,
       int replicas,
       int records,

@@ -7,7 +7,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -45,7 +45,7 @@ class HangingTransactionToolTest {
 
   @Test
   void brokerLogsHangingTransactionAndTransactionsToolFindsAndAbortsIt() throws IOException {
-    try (TempWorkspace workspace = new TempWorkspace("hanging");
+    try (TempServerDirectories workspace = new TempServerDirectories("hanging");
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBrokerProcesses apache =

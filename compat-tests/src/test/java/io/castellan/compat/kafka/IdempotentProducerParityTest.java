@@ -8,7 +8,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -97,7 +97,7 @@ class IdempotentProducerParityTest {
 
   @Test
   void sequenceAndEpochErrorsMatchApacheKafka() throws Exception {
-    try (TempWorkspace workspace = new TempWorkspace("odd-producers");
+    try (TempServerDirectories workspace = new TempServerDirectories("odd-producers");
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBrokerProcesses apache =

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
 class Kafka4ToolsParityTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("new-tools");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("new-tools");
   private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   /**
@@ -55,26 +55,26 @@ class Kafka4ToolsParityTest {
 
   @Test
   void shareAndStreamsGroupToolsMatchApacheKafka() {
-    compare(recorder -> Kafka4OnlyCliTestScript.run(recorder, WORKSPACE.directory("files")));
+    compare(recorder -> Kafka4OnlyCliTestCases.run(recorder, WORKSPACE.directory("files")));
   }
 
   @Test
   void consumerGroupsToolMatchesApacheKafkaForKip848Groups() {
     compare(
         recorder ->
-            ConsumerGroupsCliTestScript.run(
+            ConsumerGroupsCliTestCases.run(
                 recorder, WORKSPACE.directory("files"), "group.protocol=consumer"));
   }
 
   @Test
   void kafka39ClientMetricsToolMatchesApacheKafka() {
     KafkaCliTranscriptRecorder.compare(
-        ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4OnlyCliTestScript::manageClientMetrics);
+        ApacheRelease.KAFKA_3_9_2, PAIRS, Kafka4OnlyCliTestCases::manageClientMetrics);
   }
 
   @Test
   void deleteRecordsToolMatchesApacheKafka() {
-    compare(recorder -> LogDirCliTestScript.run(recorder, WORKSPACE.directory("files"), BROKER_ID));
+    compare(recorder -> LogDirCliTestCases.run(recorder, WORKSPACE.directory("files"), BROKER_ID));
   }
 
   private static void compare(Consumer<KafkaCliTranscriptRecorder> script) {

@@ -18,7 +18,7 @@ import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class KafkaClientAuthCompatTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("secured");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("secured");
   private static final Path FILES = WORKSPACE.directory("files");
   private static final int ZOOKEEPER = PortAllocator.free();
   private static final int PLAINTEXT = PortAllocator.free();

@@ -10,7 +10,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ class KafkaClientVersionMatrixTest {
   private static final long FIRST_TIMESTAMP = System.currentTimeMillis() - 3_600_000;
 
   private static final String CONSOLE = "console";
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("client-matrix");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("client-matrix");
   private static ZkAndBrokerProcesses servers;
 
   @BeforeAll

@@ -58,8 +58,8 @@ class KafkaClusterChaosTest {
       MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
       cluster.createFullyReplicatedTopic("tx", PARTITIONS);
-      try (VerifyingProducers producers =
-              new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS);
+      try (AckedRecordDurabilityVerifier producers =
+              new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS);
           VerifyingConsumer reader = new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS);
           VerifyingTransactionalProducer transactions =
               new VerifyingTransactionalProducer(cluster.bootstrap(), "tx", PARTITIONS);

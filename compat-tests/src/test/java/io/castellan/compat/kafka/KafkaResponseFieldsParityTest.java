@@ -7,7 +7,7 @@ import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
@@ -41,13 +41,13 @@ class KafkaResponseFieldsParityTest {
    */
   private static final int ROUNDS = 10;
 
-  private static @Nullable TempWorkspace workspace;
+  private static @Nullable TempServerDirectories workspace;
   private static @Nullable ZkAndBrokerProcesses apache;
   private static @Nullable ZkAndBrokerProcesses castellan;
 
   @BeforeAll
   static void start() throws IOException {
-    workspace = new TempWorkspace("fields");
+    workspace = new TempServerDirectories("fields");
     apache =
         ZkAndBrokerProcesses.apache(
             ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG);
@@ -98,7 +98,7 @@ class KafkaResponseFieldsParityTest {
   @Test
   void responsesMatchApacheKafka44() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
-    try (TempWorkspace newest = new TempWorkspace("fields-4.4");
+    try (TempServerDirectories newest = new TempServerDirectories("fields-4.4");
         ZkAndBrokerProcesses kraft =
             ZkAndBrokerProcesses.kraft(
                 ApacheRelease.KAFKA_4_4_0,
@@ -187,7 +187,7 @@ class KafkaResponseFieldsParityTest {
       ZkAndBrokerProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
       throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
-      PartitionLogRequestTestCases scenarios = new PartitionLogRequestTestCases(connection);
+      PartitionLogApiTestCases scenarios = new PartitionLogApiTestCases(connection);
       forEachVersion(supported.get(ApiKey.LIST_OFFSETS), scenarios::listOffsets);
       forEachVersion(
           supported.get(ApiKey.OFFSET_FOR_LEADER_EPOCH), scenarios::offsetsForLeaderEpochs);

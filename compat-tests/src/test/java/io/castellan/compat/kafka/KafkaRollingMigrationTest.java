@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Migrates an Apache Kafka cluster to Castellan broker by broker on the same data directories, and
  * back again, while producers keep writing. It takes minutes, so the default build runs only {@link
- * ReplicaInApacheClusterTest} and {@link ControllerOfApacheBrokersTest}.
+ * ReplicaInApacheClusterTest} and {@link MixedClusterCastellanControllerTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -53,8 +53,8 @@ class KafkaRollingMigrationTest {
       }
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
       cluster.createFullyReplicatedTopic("never-written", PARTITIONS);
-      try (VerifyingProducers producers =
-          new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+      try (AckedRecordDurabilityVerifier producers =
+          new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
         for (boolean toCastellan : new boolean[] {true, false}) {
           for (Map.Entry<Integer, ServerProcess> broker : brokers.entrySet()) {
             producers.awaitMore(RECORDS_PER_STEP);

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class KafkaToolsParityTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("tools");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("tools");
   private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   @BeforeAll
@@ -41,6 +41,6 @@ class KafkaToolsParityTest {
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
   void toolOutputMatchesApacheKafka(ApacheRelease release) {
-    KafkaCliTranscriptRecorder.compare(release, PAIRS, BasicKafkaCliTestScript::run);
+    KafkaCliTranscriptRecorder.compare(release, PAIRS, BasicKafkaCliTestCases::run);
   }
 }

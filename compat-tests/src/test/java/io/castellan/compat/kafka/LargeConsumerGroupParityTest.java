@@ -7,7 +7,7 @@ import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.time.Duration;
 import java.util.List;
@@ -38,7 +38,7 @@ class LargeConsumerGroupParityTest {
   @Test
   void assignsThousandMembersAtLeastAsFastAsApacheKafka() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
-    try (TempWorkspace workspace = new TempWorkspace("crowd")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("crowd")) {
       Durations castellan;
       Durations apache;
       try (ZkAndBrokerProcesses servers =
@@ -74,7 +74,7 @@ class LargeConsumerGroupParityTest {
           "a coordinator",
           TIMEOUT,
           () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(connection));
-      new ConsumerHeartbeatTranscriptClient(connection).awaitCoordinator("crowd");
+      new RecordingConsumerGroupHeartbeatClient(connection).awaitCoordinator("crowd");
     }
     try (SimulatedGroupMembers simulatedMembers =
         new SimulatedGroupMembers(servers.kafkaPort(), "crowd", "t")) {

@@ -54,7 +54,7 @@ class LocalClusterScriptTest {
         IntStream.range(BROKER + offset, BROKER + offset + 3)
             .mapToObj(port -> "127.0.0.1:" + port)
             .collect(Collectors.joining(","));
-    VerifyingProducers producers;
+    AckedRecordDurabilityVerifier producers;
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "cluster", offset)) {
       for (int i = 0; i < 3; i++) {
         servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset + i)::isReady);
@@ -110,8 +110,9 @@ class LocalClusterScriptTest {
     }
   }
 
-  private static VerifyingProducers produceAndVerify(String bootstrap) {
-    try (VerifyingProducers producers = new VerifyingProducers(bootstrap, "t", 3)) {
+  private static AckedRecordDurabilityVerifier produceAndVerify(String bootstrap) {
+    try (AckedRecordDurabilityVerifier producers =
+        new AckedRecordDurabilityVerifier(bootstrap, "t", 3)) {
       producers.awaitMore(300);
       producers.stopAndVerify();
       return producers;

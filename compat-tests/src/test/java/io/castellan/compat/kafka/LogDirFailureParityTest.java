@@ -2,7 +2,7 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.client.ProduceAfterLogDirFailure;
+import io.castellan.compat.client.OfflineLogDirProduceProbe;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
@@ -159,7 +159,7 @@ class LogDirFailureParityTest {
       ApacheCliToolRunner client, ZkAndBrokerProcesses servers, int failed) {
     CliToolResult run =
         client.run(
-            ProduceAfterLogDirFailure.class.getName(),
+            OfflineLogDirProduceProbe.class.getName(),
             List.of(servers.bootstrap(), String.valueOf(failed)),
             List.of(),
             false);

@@ -149,7 +149,7 @@ class MixedClientConsumerGroupTest {
     private final ServerProcess zooKeeper;
     private ServerProcess broker;
     private final ConsumerProcessLauncher consumers;
-    private final ConsumerTestJournalReader journals;
+    private final RecordedConsumerHistoryReader journals;
     private final ApacheCliToolRunner tools =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
     private Map<Integer, Long> committed = Map.of();
@@ -158,7 +158,7 @@ class MixedClientConsumerGroupTest {
     GroupFixture(int partitions) throws Exception {
       this.partitions = partitions;
       Path journalDirectory = Files.createDirectory(directory.resolve("journals"));
-      journals = new ConsumerTestJournalReader(journalDirectory);
+      journals = new RecordedConsumerHistoryReader(journalDirectory);
       zooKeeper =
           CastellanProcessLauncher.zooKeeper(
               Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * producers write, leaders are killed and shut down, partitions are reassigned and moved back, and
  * a topic is deleted. No record may be lost, and the replicas must be byte-identical. It takes many
  * minutes, so the default build runs only {@link ReplicaInApacheClusterTest} and {@link
- * ControllerOfApacheBrokersTest}.
+ * MixedClusterCastellanControllerTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -103,10 +103,12 @@ class MixedClusterBrokerFailoverTest {
       }
       create(cluster, "t");
       create(cluster, "gone");
-      try (VerifyingProducers producers =
-              new VerifyingProducers(cluster.bootstrap(), "t", INITIAL_ASSIGNMENT.size());
-          VerifyingProducers deletedTopicProducers =
-              new VerifyingProducers(cluster.bootstrap(), "gone", INITIAL_ASSIGNMENT.size())) {
+      try (AckedRecordDurabilityVerifier producers =
+              new AckedRecordDurabilityVerifier(
+                  cluster.bootstrap(), "t", INITIAL_ASSIGNMENT.size());
+          AckedRecordDurabilityVerifier deletedTopicProducers =
+              new AckedRecordDurabilityVerifier(
+                  cluster.bootstrap(), "gone", INITIAL_ASSIGNMENT.size())) {
         for (int leader : new int[] {1, 2}) {
           for (boolean killed : new boolean[] {true, false}) {
             producers.awaitMore(RECORDS_PER_STEP);

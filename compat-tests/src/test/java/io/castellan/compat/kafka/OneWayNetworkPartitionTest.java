@@ -24,8 +24,8 @@ class OneWayNetworkPartitionTest {
       MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
       cluster.createFullyReplicatedTopic("t", PARTITIONS);
       cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
-      try (VerifyingProducers producers =
-          new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS)) {
+      try (AckedRecordDurabilityVerifier producers =
+          new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
         for (int isolated : CompatibilityMatrix.isFull() ? List.of(0, 1) : List.of(0)) {
           producers.awaitMore(100);
           faultCluster.interBrokerProxy(isolated).dropResponses();

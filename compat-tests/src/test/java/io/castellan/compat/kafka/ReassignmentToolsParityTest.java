@@ -8,7 +8,7 @@ import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -47,7 +47,7 @@ class ReassignmentToolsParityTest {
     StringBuilder transcripts = new StringBuilder();
     int port = PortAllocator.free();
     String connect = "127.0.0.1:" + port;
-    try (TempWorkspace workspace = new TempWorkspace("replicas");
+    try (TempServerDirectories workspace = new TempServerDirectories("replicas");
         ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(
                 workspace.directory("zookeeper"), port, "minSessionTimeout=1000");
@@ -64,7 +64,7 @@ class ReassignmentToolsParityTest {
         try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
           KafkaCliTranscriptRecorder recorder =
               new KafkaCliTranscriptRecorder(tools, cluster.bootstrap(), connect);
-          ReassignmentCliTestScript.run(recorder, workspace.directory("files"));
+          ReassignmentCliTestCases.run(recorder, workspace.directory("files"));
           transcripts.append(recorder.transcript());
         }
       }

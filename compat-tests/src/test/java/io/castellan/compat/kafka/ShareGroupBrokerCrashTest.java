@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ShareConsumeUntilKilled;
+import io.castellan.compat.client.ShareConsumerFailoverVerifier;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
@@ -39,7 +39,7 @@ class ShareGroupBrokerCrashTest {
           CompletableFuture.supplyAsync(
               () ->
                   testClient.run(
-                      ShareConsumeUntilKilled.class,
+                      ShareConsumerFailoverVerifier.class,
                       "127.0.0.1:" + port,
                       "t",
                       "g",

@@ -8,7 +8,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -79,7 +79,7 @@ class TransactionErrorsParityTest {
 
   @Test
   void transactionErrorsMatchApacheKafka() throws Exception {
-    try (TempWorkspace workspace = new TempWorkspace("odd-transactions");
+    try (TempServerDirectories workspace = new TempServerDirectories("odd-transactions");
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBrokerProcesses apache =

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.PrintRecordsMatchingValuePrefix;
-import io.castellan.compat.client.ProduceCommittedAbortedOpenTxns;
+import io.castellan.compat.client.TransactionTestDataWriter;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
@@ -75,7 +75,7 @@ class TransactionStateTopicCompatTest {
           int offset = 1 + committed.size();
           run(
               client,
-              ProduceCommittedAbortedOpenTxns.class.getName(),
+              TransactionTestDataWriter.class.getName(),
               servers.bootstrap(),
               TOPIC,
               name,

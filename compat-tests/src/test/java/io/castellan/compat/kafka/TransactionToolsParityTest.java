@@ -3,11 +3,11 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ProduceCommittedAbortedOpenTxns;
+import io.castellan.compat.client.TransactionTestDataWriter;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,8 @@ class TransactionToolsParityTest {
   private static final String TOKENS_EXCEPT_TIMESTAMPS_AND_DURATIONS =
       "(?<!\\d{13} )" + TOKENS_EXCEPT_TIMESTAMPS;
 
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("transaction-tools");
+  private static final TempServerDirectories WORKSPACE =
+      new TempServerDirectories("transaction-tools");
   private static final List<ZkAndBrokerProcesses> PAIRS = new ArrayList<>();
 
   @BeforeAll
@@ -55,7 +56,7 @@ class TransactionToolsParityTest {
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       for (ZkAndBrokerProcesses pair : PAIRS) {
         testClient.createTopic(pair.bootstrap(), "t", 1);
-        testClient.run(ProduceCommittedAbortedOpenTxns.class, pair.bootstrap(), "t", "value", "1");
+        testClient.run(TransactionTestDataWriter.class, pair.bootstrap(), "t", "value", "1");
       }
     }
   }

@@ -7,7 +7,7 @@ import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -72,7 +72,7 @@ class TransactionV2ParityTest {
 
   @Test
   void responsesMatchApacheKafka44() throws Exception {
-    try (TempWorkspace workspace = new TempWorkspace("raised-epochs")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("raised-epochs")) {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBrokerProcesses apache =
             ZkAndBrokerProcesses.kraft(

@@ -125,7 +125,9 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
           contents.clear();
           IntStream.range(0, partitions)
               .forEach(
-                  partition -> contents.add(VerifyingProducers.read(bootstrap, topic, partition)));
+                  partition ->
+                      contents.add(
+                          AckedRecordDurabilityVerifier.read(bootstrap, topic, partition)));
           long last = new TreeSet<>(committed).last();
           return contents.stream().allMatch(found -> found.containsValue(last));
         });

@@ -40,16 +40,16 @@ class ZooKeeperQuorumLossTest {
    * brokers. With {@code castellan.matrix=full}, the combinations with Apache servers are tested
    * too.
    */
-  static List<ZkAndBrokerUnderTest> layouts() {
+  static List<ZkAndBrokerImplementationChoice> layouts() {
     return CompatibilityMatrix.isFull()
-        ? List.of(ZkAndBrokerUnderTest.values())
-        : List.of(ZkAndBrokerUnderTest.ALL_CASTELLAN);
+        ? List.of(ZkAndBrokerImplementationChoice.values())
+        : List.of(ZkAndBrokerImplementationChoice.ALL_CASTELLAN);
   }
 
   @ParameterizedTest
   @MethodSource("layouts")
   void brokersKeepServingAndRecoverAfterQuorumLoss(
-      ZkAndBrokerUnderTest layout, @TempDir Path directory) {
+      ZkAndBrokerImplementationChoice layout, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       layout.start(ensemble, ensemble.ids());
       String connect =
@@ -63,8 +63,8 @@ class ZooKeeperQuorumLossTest {
             IntStream.range(0, BROKERS).mapToObj(id -> layout.start(cluster, id)).toList();
         cluster.createFullyReplicatedTopic("t", PARTITIONS);
         cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        try (VerifyingProducers producers =
-                new VerifyingProducers(cluster.bootstrap(), "t", PARTITIONS);
+        try (AckedRecordDurabilityVerifier producers =
+                new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS);
             VerifyingConsumer reader =
                 new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS)) {
           producers.awaitMore(100);
@@ -101,7 +101,7 @@ class ZooKeeperQuorumLossTest {
   }
 
   /** Asserts that records keep being acknowledged for the given time. */
-  private static void awaitRecordsFor(Duration time, VerifyingProducers producers) {
+  private static void awaitRecordsFor(Duration time, AckedRecordDurabilityVerifier producers) {
     long deadlineNanos = System.nanoTime() + time.toNanos();
     while (System.nanoTime() < deadlineNanos) {
       producers.awaitMore(10);

@@ -11,7 +11,7 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that Curator's recipes work against Castellan. */
 @ExtendWith(ProcessLeakCheck.class)
 class CuratorRecipesTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("curator");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("curator");
   private static final int PORT = PortAllocator.free();
   private static final ApacheCliToolRunner CLIENT =
       ApacheCliToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0);

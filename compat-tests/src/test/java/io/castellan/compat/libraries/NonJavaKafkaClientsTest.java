@@ -8,7 +8,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZkAndBrokerProcesses;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,7 +28,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ProcessLeakCheck.class)
 class NonJavaKafkaClientsTest {
   private static final int COUNT = 5;
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("kafka-libraries");
+  private static final TempServerDirectories WORKSPACE =
+      new TempServerDirectories("kafka-libraries");
   private static ZkAndBrokerProcesses servers;
   private static ApacheCliToolRunner javaClient;
 

@@ -7,7 +7,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests non-Java ZooKeeper client libraries against Castellan, where they are installed. */
 @ExtendWith(ProcessLeakCheck.class)
 class NonJavaZkClientsTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("libraries");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("libraries");
   private static final int PORT = PortAllocator.free();
   private static final String CONNECT = "127.0.0.1:" + PORT;
 

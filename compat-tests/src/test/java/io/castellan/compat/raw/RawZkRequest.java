@@ -14,7 +14,7 @@ public record RawZkRequest(String label, int xid, int type, byte[] body, String 
   public static final int NEXT_XID = 0;
 
   /** Creates a request that uses the connection's next xid. */
-  public RawZkRequest(String label, int type, RawJuteBuilder body, String layout) {
+  public RawZkRequest(String label, int type, JuteRequestBytesBuilder body, String layout) {
     this(label, NEXT_XID, type, body.bytes(), layout);
   }
 

@@ -38,7 +38,11 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "create/" + type + " " + path + " acl=" + acl + " flags=" + flags,
         type,
-        new RawJuteBuilder().writeString(path).writeBuffer(data).writeAcl(acl).writeInt(flags),
+        new JuteRequestBytesBuilder()
+            .writeString(path)
+            .writeBuffer(data)
+            .writeAcl(acl)
+            .writeInt(flags),
         type == 1 ? "t" : "tS");
   }
 
@@ -47,7 +51,7 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "createTTL " + path + " acl=" + acl + " flags=" + flags + " ttl=" + ttlMs,
         21,
-        new RawJuteBuilder()
+        new JuteRequestBytesBuilder()
             .writeString(path)
             .writeBuffer(utf8("t"))
             .writeAcl(acl)
@@ -60,7 +64,7 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "delete " + path + " v" + version,
         2,
-        new RawJuteBuilder().writeString(path).writeInt(version),
+        new JuteRequestBytesBuilder().writeString(path).writeInt(version),
         "");
   }
 
@@ -68,7 +72,7 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "setData " + path + " v" + version,
         5,
-        new RawJuteBuilder().writeString(path).writeBuffer(data).writeInt(version),
+        new JuteRequestBytesBuilder().writeString(path).writeBuffer(data).writeInt(version),
         "S");
   }
 
@@ -77,7 +81,7 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "setACL " + path + " " + acl + " v" + version,
         7,
-        new RawJuteBuilder().writeString(path).writeAcl(acl).writeInt(version),
+        new JuteRequestBytesBuilder().writeString(path).writeAcl(acl).writeInt(version),
         "S");
   }
 
@@ -86,7 +90,7 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "check " + path + " v" + version,
         13,
-        new RawJuteBuilder().writeString(path).writeInt(version),
+        new JuteRequestBytesBuilder().writeString(path).writeInt(version),
         "");
   }
 
@@ -112,37 +116,39 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         name + " " + path + (watch ? " watch" : ""),
         type,
-        new RawJuteBuilder().writeString(path).writeBoolean(watch),
+        new JuteRequestBytesBuilder().writeString(path).writeBoolean(watch),
         layout);
   }
 
   public static RawZkRequest getAcl(@Nullable String path) {
-    return new RawZkRequest("getACL " + path, 6, new RawJuteBuilder().writeString(path), "AS");
+    return new RawZkRequest(
+        "getACL " + path, 6, new JuteRequestBytesBuilder().writeString(path), "AS");
   }
 
   public static RawZkRequest sync(@Nullable String path) {
-    return new RawZkRequest("sync " + path, 9, new RawJuteBuilder().writeString(path), "t");
+    return new RawZkRequest(
+        "sync " + path, 9, new JuteRequestBytesBuilder().writeString(path), "t");
   }
 
   public static RawZkRequest getEphemerals(@Nullable String prefix) {
     return new RawZkRequest(
-        "getEphemerals " + prefix, 103, new RawJuteBuilder().writeString(prefix), "L");
+        "getEphemerals " + prefix, 103, new JuteRequestBytesBuilder().writeString(prefix), "L");
   }
 
   public static RawZkRequest getAllChildrenNumber(@Nullable String path) {
     return new RawZkRequest(
-        "getAllChildrenNumber " + path, 104, new RawJuteBuilder().writeString(path), "i");
+        "getAllChildrenNumber " + path, 104, new JuteRequestBytesBuilder().writeString(path), "i");
   }
 
   public static RawZkRequest whoAmI() {
-    return new RawZkRequest("whoAmI", 107, new RawJuteBuilder(), "C");
+    return new RawZkRequest("whoAmI", 107, new JuteRequestBytesBuilder(), "C");
   }
 
   public static RawZkRequest addWatch(@Nullable String path, int mode) {
     return new RawZkRequest(
         "addWatch " + path + " mode=" + mode,
         106,
-        new RawJuteBuilder().writeString(path).writeInt(mode),
+        new JuteRequestBytesBuilder().writeString(path).writeInt(mode),
         "i");
   }
 
@@ -150,7 +156,7 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "checkWatches " + path + " type=" + kind,
         17,
-        new RawJuteBuilder().writeString(path).writeInt(kind),
+        new JuteRequestBytesBuilder().writeString(path).writeInt(kind),
         "");
   }
 
@@ -158,13 +164,13 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "removeWatches " + path + " type=" + kind,
         18,
-        new RawJuteBuilder().writeString(path).writeInt(kind),
+        new JuteRequestBytesBuilder().writeString(path).writeInt(kind),
         "");
   }
 
   /** Returns a setWatches request, or setWatches2 if five path lists are given. */
   public static RawZkRequest setWatches(long relativeZxid, List<List<String>> lists) {
-    RawJuteBuilder body = new RawJuteBuilder().writeLong(relativeZxid);
+    JuteRequestBytesBuilder body = new JuteRequestBytesBuilder().writeLong(relativeZxid);
     lists.forEach(body::writeStrings);
     int type = lists.size() == 5 ? 105 : 101;
     return new RawZkRequest(
@@ -176,7 +182,7 @@ public final class RawZkRequestFactory {
     return new RawZkRequest(
         "reconfig joining=" + joining + " leaving=" + leaving + " members=" + members,
         16,
-        new RawJuteBuilder()
+        new JuteRequestBytesBuilder()
             .writeString(joining)
             .writeString(leaving)
             .writeString(members)
@@ -189,7 +195,7 @@ public final class RawZkRequestFactory {
         "auth " + scheme,
         -4,
         100,
-        new RawJuteBuilder()
+        new JuteRequestBytesBuilder()
             .writeInt(0)
             .writeString(scheme)
             .writeBuffer(credentials == null ? null : utf8(credentials))
@@ -198,7 +204,7 @@ public final class RawZkRequestFactory {
   }
 
   public static RawZkRequest closeSession() {
-    return new RawZkRequest("closeSession", -11, new RawJuteBuilder(), "");
+    return new RawZkRequest("closeSession", -11, new JuteRequestBytesBuilder(), "");
   }
 
   public static RawZkRequest multi(RawZkRequest... parts) {
@@ -214,7 +220,7 @@ public final class RawZkRequestFactory {
    * are allowed in it.
    */
   public static RawZkRequest multiOf(String name, int type, List<RawZkRequest> parts) {
-    RawJuteBuilder body = new RawJuteBuilder();
+    JuteRequestBytesBuilder body = new JuteRequestBytesBuilder();
     for (RawZkRequest part : parts) {
       body.writeInt(part.type()).writeBoolean(false).writeInt(NO_ERROR_CODE).writeRaw(part.body());
     }

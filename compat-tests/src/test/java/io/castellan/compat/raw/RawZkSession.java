@@ -78,7 +78,7 @@ public final class RawZkSession implements AutoCloseable {
       socket.setSoTimeout(READ_TIMEOUT_MS);
       socket.setTcpNoDelay(true);
       byte[] request =
-          new RawJuteBuilder()
+          new JuteRequestBytesBuilder()
               .writeInt(0)
               .writeLong(zxid)
               .writeInt(SESSION_TIMEOUT_MS)
@@ -86,7 +86,7 @@ public final class RawZkSession implements AutoCloseable {
               .writeBuffer(password)
               .writeBoolean(false)
               .bytes();
-      socket.getOutputStream().write(new RawJuteBuilder().writeBuffer(request).bytes());
+      socket.getOutputStream().write(new JuteRequestBytesBuilder().writeBuffer(request).bytes());
       DataInputStream in = new DataInputStream(socket.getInputStream());
       ByteBuffer response = readFrame(in);
       response.getInt();
@@ -115,13 +115,13 @@ public final class RawZkSession implements AutoCloseable {
    * whose response shows that no other frames are pending.
    */
   public ExchangeResult exchange(List<RawZkRequest> requests) {
-    RawJuteBuilder frames = new RawJuteBuilder();
+    JuteRequestBytesBuilder frames = new JuteRequestBytesBuilder();
     Map<Integer, Deque<String>> layouts = new HashMap<>();
     for (RawZkRequest request : requests) {
       int xid = request.xid() == RawZkRequest.NEXT_XID ? ++lastXid : request.xid();
       layouts.computeIfAbsent(xid, key -> new ArrayDeque<>()).add(request.layout());
       frames.writeBuffer(
-          new RawJuteBuilder()
+          new JuteRequestBytesBuilder()
               .writeInt(xid)
               .writeInt(request.type())
               .writeRaw(request.body())
@@ -132,7 +132,7 @@ public final class RawZkSession implements AutoCloseable {
 
   /** Sends a frame of arbitrary bytes, which need not be a valid request. */
   public ExchangeResult exchangeFrame(byte[] frame) {
-    return sendAndReceive(new RawJuteBuilder().writeBuffer(frame).bytes(), Map.of(), 1);
+    return sendAndReceive(new JuteRequestBytesBuilder().writeBuffer(frame).bytes(), Map.of(), 1);
   }
 
   /**
@@ -140,7 +140,7 @@ public final class RawZkSession implements AutoCloseable {
    * Short#MAX_VALUE}, a frame body of that many zero bytes follows.
    */
   public ExchangeResult exchangeLengthPrefix(int length) {
-    RawJuteBuilder frame = new RawJuteBuilder().writeInt(length);
+    JuteRequestBytesBuilder frame = new JuteRequestBytesBuilder().writeInt(length);
     if (length > 0 && length < Short.MAX_VALUE) {
       frame.writeRaw(new byte[length]);
     }
@@ -176,8 +176,9 @@ public final class RawZkSession implements AutoCloseable {
           // Send the final ping only after all responses have arrived. A server that closes a
           // connection with unread input resets it, which can discard its last response.
           send(
-              new RawJuteBuilder()
-                  .writeBuffer(new RawJuteBuilder().writeInt(PING_XID).writeInt(PING_TYPE).bytes())
+              new JuteRequestBytesBuilder()
+                  .writeBuffer(
+                      new JuteRequestBytesBuilder().writeInt(PING_XID).writeInt(PING_TYPE).bytes())
                   .bytes());
           pinged = true;
         }

@@ -57,15 +57,17 @@ public final class ReconnectingZkSession implements AutoCloseable {
     opened.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), timeoutMs);
     opened.setSoTimeout(timeoutMs);
     opened.setTcpNoDelay(true);
-    RawJuteBuilder request =
-        new RawJuteBuilder()
+    JuteRequestBytesBuilder request =
+        new JuteRequestBytesBuilder()
             .writeInt(0)
             .writeLong(zxid)
             .writeInt(SESSION_TIMEOUT_MS)
             .writeLong(id)
             .writeBuffer(password)
             .writeBoolean(false);
-    opened.getOutputStream().write(new RawJuteBuilder().writeBuffer(request.bytes()).bytes());
+    opened
+        .getOutputStream()
+        .write(new JuteRequestBytesBuilder().writeBuffer(request.bytes()).bytes());
     DataInputStream responses = new DataInputStream(opened.getInputStream());
     in = responses;
     ByteBuffer response = readFrame(responses);
@@ -106,9 +108,13 @@ public final class ReconnectingZkSession implements AutoCloseable {
     }
     try {
       int xid = request.xid() == RawZkRequest.NEXT_XID ? ++lastXid : request.xid();
-      RawJuteBuilder frame =
-          new RawJuteBuilder().writeInt(xid).writeInt(request.type()).writeRaw(request.body());
-      open.getOutputStream().write(new RawJuteBuilder().writeBuffer(frame.bytes()).bytes());
+      JuteRequestBytesBuilder frame =
+          new JuteRequestBytesBuilder()
+              .writeInt(xid)
+              .writeInt(request.type())
+              .writeRaw(request.body());
+      open.getOutputStream()
+          .write(new JuteRequestBytesBuilder().writeBuffer(frame.bytes()).bytes());
       RawZkResponse response = RawZkResponse.read(readFrame(responses), request.layout(), id);
       if (response.xid() != xid) {
         throw new IllegalStateException(

@@ -116,7 +116,7 @@ class MixedEnsembleTest {
         Await.until(
             "a digest at a zxid common to all servers",
             TIMEOUT,
-            () -> TreeDigestComparer.agree(ensemble.ports()));
+            () -> DataTreeDigestComparer.agree(ensemble.ports()));
       }
       assertTruncWorksInBothDirections(ensemble, release);
       assertSameTrees(ensemble, release);

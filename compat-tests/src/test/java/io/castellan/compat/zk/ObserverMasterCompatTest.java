@@ -66,7 +66,7 @@ class ObserverMasterCompatTest {
       Await.until(
           "a digest at a zxid common to all servers",
           TIMEOUT,
-          () -> TreeDigestComparer.agree(ensemble.ports()));
+          () -> DataTreeDigestComparer.agree(ensemble.ports()));
       assertTrue(ensemble.tree(OBSERVER).contains("missed-" + (PROGRESS - 1)));
     }
   }

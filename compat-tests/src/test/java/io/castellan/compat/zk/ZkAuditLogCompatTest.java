@@ -73,8 +73,8 @@ class ZkAuditLogCompatTest {
 
   @Test
   void auditLogMatchesApache() {
-    try (ApacheAndCastellanZkServers servers =
-        new ApacheAndCastellanZkServers(
+    try (ZkServerComparisonFixture servers =
+        new ZkServerComparisonFixture(
             "audit",
             directory -> {},
             List.of("audit.enable=true", "extendedTypesEnabled=true"),

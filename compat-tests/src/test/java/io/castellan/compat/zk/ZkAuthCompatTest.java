@@ -3,7 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.PrintZkAuthenticationResults;
+import io.castellan.compat.client.ZkAuthenticationProbe;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
@@ -14,7 +14,7 @@ import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkAuthCompatTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("auth");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("auth");
   private static final int APACHE_PORT = PortAllocator.free();
   private static final int PORT = PortAllocator.free();
 
@@ -113,7 +113,7 @@ class ZkAuthCompatTest {
         new ArrayList<>(List.of("127.0.0.1:" + port, "/" + client.release().id(), jaas.toString()));
     arguments.addAll(List.of(section));
     CliToolResult run =
-        client.run(PrintZkAuthenticationResults.class.getName(), arguments, List.of(), false);
+        client.run(ZkAuthenticationProbe.class.getName(), arguments, List.of(), false);
     assertEquals(0, run.exitCode(), () -> run.out() + run.err());
     return run.out();
   }

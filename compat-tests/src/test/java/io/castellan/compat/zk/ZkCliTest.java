@@ -17,12 +17,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkCliTest {
-  private static ApacheAndCastellanZkServers servers;
+  private static ZkServerComparisonFixture servers;
 
   @BeforeAll
   static void start() {
     servers =
-        new ApacheAndCastellanZkServers("zkcli", "extendedTypesEnabled=true", "enforceQuota=true");
+        new ZkServerComparisonFixture("zkcli", "extendedTypesEnabled=true", "enforceQuota=true");
   }
 
   @AfterAll
@@ -34,7 +34,7 @@ class ZkCliTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#zooKeeperShells")
   void zkCliOutputMatchesApache(ApacheRelease release) {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-      ApacheAndCastellanZkServers.ResultPair<String> both =
+      ZkServerComparisonFixture.ResultPair<String> both =
           servers.onBoth(port -> transcript(tools, port));
       CliTranscriptAssertions.assertEqual("> ", both.apache(), both.castellan());
     }

@@ -9,7 +9,7 @@ import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
@@ -195,7 +195,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
   /** Deletes all data of a stopped server except its myid. */
   void deleteData(int id) {
     try {
-      TempWorkspace.delete(logs(id));
+      TempServerDirectories.delete(logs(id));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -9,7 +9,7 @@ import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -94,7 +94,7 @@ class ZkHealthCheckCompatTest {
 
   @Test
   void leaderWithoutQuorumReportsNotServing() throws Exception {
-    try (TempWorkspace workspace = new TempWorkspace("health");
+    try (TempServerDirectories workspace = new TempServerDirectories("health");
         ZkEnsembleProcesses ensemble =
             new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 0, CONFIG)) {
       Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
@@ -139,7 +139,7 @@ class ZkHealthCheckCompatTest {
    */
   private Map<String, String> observe(@Nullable ApacheRelease release) throws Exception {
     Map<String, String> results = new TreeMap<>();
-    try (TempWorkspace workspace = new TempWorkspace("health");
+    try (TempServerDirectories workspace = new TempServerDirectories("health");
         ZkEnsembleProcesses ensemble =
             new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 1, CONFIG)) {
       ensemble.addJvmOptions("-Dreadonlymode.enabled=true");

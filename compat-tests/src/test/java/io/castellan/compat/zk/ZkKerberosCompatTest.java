@@ -3,7 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.PrintZkAuthenticationResults;
+import io.castellan.compat.client.ZkAuthenticationProbe;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
@@ -15,7 +15,7 @@ import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ class ZkKerberosCompatTest {
       new TreeMap<>(
           Map.of("Server", SERVER, "Alice", "alice", "Worker", "worker/host7.castellan.example"));
 
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("kerberos");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("kerberos");
   private static final List<String> JVM = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   private static final List<EmbeddedKdc> KDC = new ArrayList<>();
   private static Path jaas = Path.of("");
@@ -125,7 +125,7 @@ class ZkKerberosCompatTest {
       for (String section : List.of("Alice", "Worker")) {
         CliToolResult run =
             client.run(
-                PrintZkAuthenticationResults.class.getName(),
+                ZkAuthenticationProbe.class.getName(),
                 List.of("127.0.0.1:" + port, "", jaas.toString(), section),
                 List.of(),
                 false);

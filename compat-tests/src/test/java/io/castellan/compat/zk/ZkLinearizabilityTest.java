@@ -38,7 +38,8 @@ class ZkLinearizabilityTest {
   @Test
   void writesAreLinearizableUnderKillsPartitionsAndPauses(@TempDir Path directory) {
     long untilNanos = System.nanoTime() + FULL_RUN_DURATION.toNanos();
-    try (PartitionableEnsemble ensemble = new PartitionableEnsemble(directory, SERVERS)) {
+    try (NetworkPartitionTestEnsemble ensemble =
+        new NetworkPartitionTestEnsemble(directory, SERVERS)) {
       ensemble.startAll();
       try (ZkConsistencyWorkload load =
           new ZkConsistencyWorkload(ensemble.clientPorts(), CLIENTS, PAUSE_MICROS)) {
@@ -59,7 +60,8 @@ class ZkLinearizabilityTest {
     }
   }
 
-  private void inject(Fault fault, PartitionableEnsemble ensemble, ZkConsistencyWorkload load) {
+  private void inject(
+      Fault fault, NetworkPartitionTestEnsemble ensemble, ZkConsistencyWorkload load) {
     int leader = ensemble.leaders().get(0);
     switch (fault) {
       case LEADER_PARTITIONED -> {

@@ -8,7 +8,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
@@ -90,7 +90,7 @@ class ZkMonitoringCompatTest {
     int castellanPort = PortAllocator.free();
     int apacheAdminPort = PortAllocator.free();
     int castellanAdminPort = PortAllocator.free();
-    try (TempWorkspace workspace = new TempWorkspace("administration");
+    try (TempServerDirectories workspace = new TempServerDirectories("administration");
         ServerProcess apache =
             ApacheServerLauncher.zooKeeper(
                 release,

@@ -12,8 +12,8 @@ import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
-import io.castellan.compat.raw.RawJuteBuilder;
+import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.raw.JuteRequestBytesBuilder;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
@@ -52,18 +52,19 @@ class ZkNullFieldsCompatTest {
           "authProvider.2=" + PROVIDERS + "EnsembleAuthenticationProvider",
           "authProvider.x509=" + PROVIDERS + "X509AuthenticationProvider");
 
-  private static ApacheAndCastellanZkServers servers;
-  private static ApacheAndCastellanZkServers.ResultPair<List<String>> writes;
+  private static ZkServerComparisonFixture servers;
+  private static ZkServerComparisonFixture.ResultPair<List<String>> writes;
 
   @BeforeAll
   static void start() {
-    servers = new ApacheAndCastellanZkServers("nulls", directory -> {}, CONFIG, List.of());
+    servers = new ZkServerComparisonFixture("nulls", directory -> {}, CONFIG, List.of());
     servers.onBoth(
         port ->
             run(
                 port,
-                List.of(List.of(RawZkRequestFactory.create(ZkNullFieldTestCases.NODE, "data")))));
-    writes = servers.onBoth(port -> run(port, ZkNullFieldTestCases.writes()));
+                List.of(
+                    List.of(RawZkRequestFactory.create(ZkNullRequestFieldCases.NODE, "data")))));
+    writes = servers.onBoth(port -> run(port, ZkNullRequestFieldCases.writes()));
   }
 
   @AfterAll
@@ -81,8 +82,8 @@ class ZkNullFieldsCompatTest {
 
   @Test
   void responsesToNonWriteRequestsWithNullFieldsMatchApache() {
-    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
-        servers.onBoth(port -> run(port, ZkNullFieldTestCases.others()));
+    ZkServerComparisonFixture.ResultPair<List<String>> both =
+        servers.onBoth(port -> run(port, ZkNullRequestFieldCases.others()));
     assertSameLines(both.apache(), both.castellan());
   }
 
@@ -96,7 +97,7 @@ class ZkNullFieldsCompatTest {
                 RawZkRequestFactory.read(8, "/unwatched", true)),
             RawZkRequestFactory.setData("/unwatched", null, -1),
             RawZkRequestFactory.create("/unwatched/child", "data"));
-    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
+    ZkServerComparisonFixture.ResultPair<List<String>> both =
         servers.onBoth(port -> run(port, List.of(ops)));
     assertSameLines(both.apache(), both.castellan());
   }
@@ -150,7 +151,7 @@ class ZkNullFieldsCompatTest {
             "ip:::1")) {
       cases.add(List.of(RawZkRequestFactory.create(1, "/id-", null, List.of(id + ":31"), 2)));
     }
-    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
+    ZkServerComparisonFixture.ResultPair<List<String>> both =
         servers.onBoth(port -> run(port, cases));
     assertSameLines(both.apache(), both.castellan());
   }
@@ -167,14 +168,14 @@ class ZkNullFieldsCompatTest {
 
   @Test
   void loadsApacheSnapshotAndLogWithNullFields() throws IOException {
-    try (TempWorkspace workspace = new TempWorkspace("null-files")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("null-files")) {
       Path directory = workspace.directory("server");
       int port = PortAllocator.free();
       List<String> config = new ArrayList<>(CONFIG);
       config.add("snapCount=400");
       List<RawZkRequest> reads =
           new ArrayList<>(List.of(RawZkRequestFactory.auth("digest", "user:secret")));
-      ZkNullFieldTestCases.writes().stream()
+      ZkNullRequestFieldCases.writes().stream()
           .flatMap(List::stream)
           .filter(op -> op.type() == 4 || op.type() == 6)
           .forEach(reads::add);
@@ -186,7 +187,7 @@ class ZkNullFieldsCompatTest {
               port,
               config,
               JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
-        run(port, ZkNullFieldTestCases.writes());
+        run(port, ZkNullRequestFieldCases.writes());
         expected = run(port, List.of(reads));
         apache.stop();
       }
@@ -213,7 +214,7 @@ class ZkNullFieldsCompatTest {
   private static void assertForwardedWrites(
       @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
-    try (TempWorkspace workspace = new TempWorkspace("null-quorum");
+    try (TempServerDirectories workspace = new TempServerDirectories("null-quorum");
         ZkEnsembleProcesses ensemble =
             new ZkEnsembleProcesses(
                 workspace.directory("ensemble"), 2, 0, CONFIG.toArray(String[]::new))) {
@@ -222,9 +223,9 @@ class ZkNullFieldsCompatTest {
       releases.put(2, leader);
       ensemble.start(releases);
       ensemble.awaitLeader(2);
-      List<String> results = run(ensemble.port(1), ZkNullFieldTestCases.writes());
+      List<String> results = run(ensemble.port(1), ZkNullRequestFieldCases.writes());
       assertSameLines(withoutZxids(writes.apache()), withoutZxids(results));
-      assertTrue(TreeDigestComparer.agree(ensemble.ports()));
+      assertTrue(DataTreeDigestComparer.agree(ensemble.ports()));
     }
   }
 
@@ -252,7 +253,7 @@ class ZkNullFieldsCompatTest {
 
   private static String connect(int port, long sessionId) {
     byte[] request =
-        new RawJuteBuilder()
+        new JuteRequestBytesBuilder()
             .writeInt(0)
             .writeLong(0)
             .writeInt(30_000)
@@ -262,7 +263,7 @@ class ZkNullFieldsCompatTest {
             .bytes();
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(20_000);
-      socket.getOutputStream().write(new RawJuteBuilder().writeBuffer(request).bytes());
+      socket.getOutputStream().write(new JuteRequestBytesBuilder().writeBuffer(request).bytes());
       DataInputStream in = new DataInputStream(socket.getInputStream());
       ByteBuffer response = ByteBuffer.wrap(in.readNBytes(in.readInt()));
       return "bytes="

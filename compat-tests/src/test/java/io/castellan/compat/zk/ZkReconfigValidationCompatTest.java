@@ -42,8 +42,8 @@ class ZkReconfigValidationCompatTest {
 
   @Test
   void reconfigResponsesAndConfigFilesMatchApache() {
-    try (ApacheAndCastellanZkServers servers =
-        new ApacheAndCastellanZkServers(
+    try (ZkServerComparisonFixture servers =
+        new ZkServerComparisonFixture(
             "reconfig",
             this::prepare,
             "reconfigEnabled=true",

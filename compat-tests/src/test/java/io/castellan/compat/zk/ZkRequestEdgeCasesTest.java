@@ -1,7 +1,7 @@
 package io.castellan.compat.zk;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.raw.RawJuteBuilder;
+import io.castellan.compat.raw.JuteRequestBytesBuilder;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
@@ -36,11 +36,11 @@ class ZkRequestEdgeCasesTest {
    */
   private static final Set<Integer> EXCLUDED_OPCODES = Set.of(-10, 20, 100, 102);
 
-  private static ApacheAndCastellanZkServers servers;
+  private static ZkServerComparisonFixture servers;
 
   @BeforeAll
   static void start() {
-    servers = new ApacheAndCastellanZkServers("odd");
+    servers = new ZkServerComparisonFixture("odd");
   }
 
   @AfterAll
@@ -60,7 +60,10 @@ class ZkRequestEdgeCasesTest {
             }
             RawZkRequest op =
                 new RawZkRequest(
-                    "operation " + type, type, new RawJuteBuilder().writeString("/zookeeper"), "");
+                    "operation " + type,
+                    type,
+                    new JuteRequestBytesBuilder().writeString("/zookeeper"),
+                    "");
             try (RawZkSession session = RawZkSession.open(port)) {
               RawZkSession.ExchangeResult result = session.exchange(op);
               List<Integer> errors = result.responses().stream().map(RawZkResponse::error).toList();
@@ -257,9 +260,9 @@ class ZkRequestEdgeCasesTest {
   /** A sequential node's suffix is its parent's cversion, which is an int and so can overflow. */
   @Test
   void sequenceNumbersAndVersionsOverflowLikeApache() {
-    try (ApacheAndCastellanZkServers overflowing =
-        new ApacheAndCastellanZkServers(
-            "overflow", ZkCounterOverflowFixture::writeLog, "snapshot.trust.empty=true")) {
+    try (ZkServerComparisonFixture overflowing =
+        new ZkServerComparisonFixture(
+            "overflow", NearOverflowZkDataFixture::writeLog, "snapshot.trust.empty=true")) {
       overflowing.assertSameResults(
           port -> {
             try (RawZkSession session = RawZkSession.open(port)) {

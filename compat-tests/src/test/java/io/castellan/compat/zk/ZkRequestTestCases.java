@@ -1,6 +1,6 @@
 package io.castellan.compat.zk;
 
-import io.castellan.compat.raw.RawJuteBuilder;
+import io.castellan.compat.raw.JuteRequestBytesBuilder;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import java.util.ArrayList;
@@ -367,30 +367,31 @@ final class ZkRequestTestCases {
     ops.add(RawZkRequestFactory.multi(RawZkRequestFactory.sync("/t/p")));
     ops.add(RawZkRequestFactory.multiRead(RawZkRequestFactory.read(3, "/t/p", false)));
     ops.add(RawZkRequestFactory.multiRead(RawZkRequestFactory.read(12, "/t/p", false)));
-    ops.add(new RawZkRequest("create with an empty body", 1, new RawJuteBuilder(), ""));
+    ops.add(new RawZkRequest("create with an empty body", 1, new JuteRequestBytesBuilder(), ""));
     ops.add(
         new RawZkRequest(
-            "setData with only a path", 5, new RawJuteBuilder().writeString("/t/p"), "S"));
+            "setData with only a path", 5, new JuteRequestBytesBuilder().writeString("/t/p"), "S"));
     ops.add(
         new RawZkRequest(
             "getData with a path length beyond the frame",
             4,
-            new RawJuteBuilder().writeInt(1000).writeInt(0),
+            new JuteRequestBytesBuilder().writeInt(1000).writeInt(0),
             "bS"));
     ops.add(
         new RawZkRequest(
             "getData with a negative path length",
             4,
-            new RawJuteBuilder().writeInt(-2).writeInt(0),
+            new JuteRequestBytesBuilder().writeInt(-2).writeInt(0),
             "bS"));
     ops.add(
         new RawZkRequest(
             "setACL with a huge entry count",
             7,
-            new RawJuteBuilder().writeString("/t/p").writeInt(1 << 30),
+            new JuteRequestBytesBuilder().writeString("/t/p").writeInt(1 << 30),
             "S"));
     ops.add(
-        new RawZkRequest("multi without a terminator", 14, new RawJuteBuilder().writeInt(13), "M"));
+        new RawZkRequest(
+            "multi without a terminator", 14, new JuteRequestBytesBuilder().writeInt(13), "M"));
     ops.add(RawZkRequestFactory.create("/t/last", "still there"));
     return ops;
   }

@@ -3,13 +3,13 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.PrintZkAuthenticationResults;
+import io.castellan.compat.client.ZkAuthenticationProbe;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,14 +69,14 @@ class ZkRequiredAuthCompatTest {
   /** Asserts that the client's output is the same for both servers, and returns it. */
   private static String assertSameAsApache(List<String> lines, List<String> sections)
       throws IOException {
-    try (TempWorkspace workspace = new TempWorkspace("required-auth")) {
+    try (TempServerDirectories workspace = new TempServerDirectories("required-auth")) {
       Path jaas = Files.writeString(workspace.directory("jaas").resolve("jaas.conf"), JAAS);
       List<String> flags = List.of("-Djava.security.auth.login.config=" + jaas);
-      try (ApacheAndCastellanZkServers servers =
-              new ApacheAndCastellanZkServers("required-auth", directory -> {}, lines, flags);
+      try (ZkServerComparisonFixture servers =
+              new ZkServerComparisonFixture("required-auth", directory -> {}, lines, flags);
           ApacheCliToolRunner client =
               ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
-        ApacheAndCastellanZkServers.ResultPair<String> transcripts =
+        ZkServerComparisonFixture.ResultPair<String> transcripts =
             servers.onBoth(port -> transcript(client, port, jaas.toString(), sections));
         System.out.println(transcripts.apache());
         CliTranscriptAssertions.assertEqual("> ", transcripts.apache(), transcripts.castellan());
@@ -94,7 +94,7 @@ class ZkRequiredAuthCompatTest {
         arguments.add(section);
       }
       CliToolResult run =
-          client.run(PrintZkAuthenticationResults.class.getName(), arguments, List.of(), false);
+          client.run(ZkAuthenticationProbe.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), () -> run.out() + run.err());
       // After the server closes the session, a request fails with CONNECTIONLOSS or
       // SESSIONCLOSEDREQUIRESASLAUTH, depending on whether the client has noticed the close. Treat

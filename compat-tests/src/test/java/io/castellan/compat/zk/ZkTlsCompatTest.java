@@ -15,7 +15,7 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.TempWorkspace;
+import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkTlsCompatTest {
-  private static final TempWorkspace WORKSPACE = new TempWorkspace("tls");
+  private static final TempServerDirectories WORKSPACE = new TempServerDirectories("tls");
   private static final Path KEYS = WORKSPACE.directory("keys");
   private static final int APACHE_PORT = PortAllocator.free();
   private static final int APACHE_TLS_PORT = PortAllocator.free();

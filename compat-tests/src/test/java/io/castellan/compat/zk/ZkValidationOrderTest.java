@@ -47,11 +47,10 @@ class ZkValidationOrderTest {
   })
   void reportsSameErrorAsApacheWhenRequestHasSeveralErrors(String name, String lines) {
     List<String> more = lines.isEmpty() ? List.of() : List.of(lines.split(" "));
-    try (ApacheAndCastellanZkServers servers =
-        new ApacheAndCastellanZkServers(
-            "order", directory -> {}, more, DISABLE_CONTAINER_CLEANUP)) {
+    try (ZkServerComparisonFixture servers =
+        new ZkServerComparisonFixture("order", directory -> {}, more, DISABLE_CONTAINER_CLEANUP)) {
       List<Section> sections = sections();
-      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both =
+      ZkServerComparisonFixture.ResultPair<List<List<RawZkResponse>>> both =
           servers.onBoth(port -> send(port, sections));
       System.out.println(table(name, sections, both));
       assertEquals(List.of(), differences(sections, both));
@@ -130,7 +129,7 @@ class ZkValidationOrderTest {
    */
   private static List<String> differences(
       List<Section> sections,
-      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {
+      ZkServerComparisonFixture.ResultPair<List<List<RawZkResponse>>> both) {
     Map<String, List<String>> differences = new LinkedHashMap<>();
     for (int i = 0; i < sections.size(); i++) {
       for (int j = 0; j < sections.get(i).ops.size(); j++) {
@@ -174,7 +173,7 @@ class ZkValidationOrderTest {
   private static String table(
       String name,
       List<Section> sections,
-      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {
+      ZkServerComparisonFixture.ResultPair<List<List<RawZkResponse>>> both) {
     Map<String, Map<String, int[]>> counts = new LinkedHashMap<>();
     for (int i = 0; i < sections.size() - 1; i++) {
       // skip the last section, which holds the malformed requests

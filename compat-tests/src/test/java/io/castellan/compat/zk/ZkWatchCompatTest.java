@@ -27,11 +27,11 @@ class ZkWatchCompatTest {
       Map.of(1, "created", 2, "deleted", 3, "data", 4, "children");
   private static final int[] CHECKED_KINDS = {1, 2, 3, 4, 5};
 
-  private static ApacheAndCastellanZkServers servers;
+  private static ZkServerComparisonFixture servers;
 
   @BeforeAll
   static void start() {
-    servers = new ApacheAndCastellanZkServers("watches");
+    servers = new ZkServerComparisonFixture("watches");
   }
 
   @AfterAll

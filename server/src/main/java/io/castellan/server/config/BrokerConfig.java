@@ -55,10 +55,10 @@ public record BrokerConfig(
       source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
     }
     try {
-      LiteralConfigParsingFallback.resolveBroker(source);
+      ApacheConfigParsingFallback.resolveBroker(source);
       return ofResolved(
           ConfigProviderResolver.resolve(source.values(), System.getenv()),
-          source.diagnostics(PRODUCT, LiteralConfigParsingFallback.literalChroot(source)));
+          source.diagnostics(PRODUCT, ApacheConfigParsingFallback.literalChroot(source)));
     } catch (ConfigException e) {
       throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
     } catch (InvalidPathException e) {
@@ -152,7 +152,7 @@ public record BrokerConfig(
    * Returns the cluster id from meta.properties in the log directories, or null if they are new.
    */
   public @Nullable String storedClusterId() {
-    return LiteralConfigParsingFallback.readMetaProperty(logs.dirs(), "cluster.id");
+    return ApacheConfigParsingFallback.readMetaProperty(logs.dirs(), "cluster.id");
   }
 
   /**

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file is parsed twice. {@link LenientPropertiesParser} gives the intended values, for
  * example without trailing comments. Strict parsing gives the literal values, which Apache Kafka
- * and Apache ZooKeeper would use. {@link LiteralConfigParsingFallback} decides where a literal
- * value must stay in effect.
+ * and Apache ZooKeeper would use. {@link ApacheConfigParsingFallback} decides where a literal value
+ * must stay in effect.
  */
 final class ConfigFile {
   private static final int MAX_HINTS = 3;
@@ -40,7 +40,7 @@ final class ConfigFile {
   private final List<String> otherWarnings = new ArrayList<>();
   private boolean usesLiteralValue;
 
-  private ConfigFile(Path path, Function<String, ConfigValueSyntax> syntaxOfKey) {
+  private ConfigFile(Path path, Function<String, ConfigValueNormalizationRules> syntaxOfKey) {
     this.path = path;
     this.text = ConfigFileCharsetDecoder.read(path);
     try {
@@ -61,7 +61,8 @@ final class ConfigFile {
     for (Entry entry : byKey.values()) {
       if (entry.syntax().isPath()) {
         checkPath(entry);
-      } else if (entry.syntax() == ConfigValueSyntax.FREE_TEXT && entry.value().contains(" # ")) {
+      } else if (entry.syntax() == ConfigValueNormalizationRules.FREE_TEXT
+          && entry.value().contains(" # ")) {
         warn(
             entry.key(),
             "is free text, so \" # \" and what follows are part of the value. If that is a comment,"
@@ -76,7 +77,7 @@ final class ConfigFile {
    * @throws ConfigException naming the file
    */
   static ConfigFile ofZooKeeper(Path file) {
-    return new ConfigFile(file, ConfigValueSyntax::ofZooKeeper);
+    return new ConfigFile(file, ConfigValueNormalizationRules::ofZooKeeper);
   }
 
   /**
@@ -85,7 +86,7 @@ final class ConfigFile {
    * @throws ConfigException naming the file
    */
   static ConfigFile ofKafka(Path file) {
-    return new ConfigFile(file, ConfigValueSyntax::ofKafka);
+    return new ConfigFile(file, ConfigValueNormalizationRules::ofKafka);
   }
 
   /** Returns the effective values by key. For a duplicate key, the last value wins. */
@@ -213,7 +214,7 @@ final class ConfigFile {
     List<@Nullable String> lines = new ArrayList<>();
     text.lines().forEach(line -> lines.add(line.text()));
     for (Entry entry : entries) {
-      if (entry.syntax() == ConfigValueSyntax.SECRET
+      if (entry.syntax() == ConfigValueNormalizationRules.SECRET
           && Patterns.SECRET.matcher(entry.key()).find()) {
         for (int line = entry.line(); line <= entry.lastLine(); line++) {
           lines.set(line - 1, line == entry.line() ? entry.key() + "=[hidden]" : null);
@@ -237,7 +238,7 @@ final class ConfigFile {
   private void checkPath(Entry entry) {
     String key = entry.key();
     String literalValue = literal.get(key);
-    if (LiteralConfigParsingFallback.isDataDirectory(key) || exists(entry.value())) {
+    if (ApacheConfigParsingFallback.isDataDirectory(key) || exists(entry.value())) {
       return;
     }
     String ambiguity = ambiguity(key);

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  * A lenient parser for Java properties syntax. An ASCII file in standard syntax gives the same
  * result as {@link java.util.Properties}. In addition, a key may follow {@code export}, whitespace
  * may include no-break spaces, the separator may be full-width, and a value may have quotes and a
- * trailing comment if its {@link ConfigValueSyntax} allows.
+ * trailing comment if its {@link ConfigValueNormalizationRules} allows.
  */
 final class LenientPropertiesParser {
   private static final String EXPORT = "export";
@@ -36,7 +36,7 @@ final class LenientPropertiesParser {
   record Entry(
       String key,
       String value,
-      ConfigValueSyntax syntax,
+      ConfigValueNormalizationRules syntax,
       int line,
       int lastLine,
       String escaped,
@@ -90,7 +90,7 @@ final class LenientPropertiesParser {
    * @throws ConfigException naming the line of a malformed Unicode escape
    */
   static List<Entry> parse(
-      ConfigFileCharsetDecoder file, Function<String, ConfigValueSyntax> syntaxOfKey) {
+      ConfigFileCharsetDecoder file, Function<String, ConfigValueNormalizationRules> syntaxOfKey) {
     List<Entry> entries = new ArrayList<>();
     List<Line> lines = file.lines();
     int next = 0;
@@ -128,7 +128,7 @@ final class LenientPropertiesParser {
     return c != '#' && c != '!' && !(c == '\\' && at + 1 == line.length());
   }
 
-  private Entry entry(Function<String, ConfigValueSyntax> syntaxOfKey) {
+  private Entry entry(Function<String, ConfigValueNormalizationRules> syntaxOfKey) {
     skipBlanks();
     skipExport();
     int keyStart = position;
@@ -136,9 +136,9 @@ final class LenientPropertiesParser {
       position++;
     }
     String key = unescape(text.substring(keyStart, position), "a key");
-    ConfigValueSyntax keySyntax = syntaxOfKey.apply(key);
+    ConfigValueNormalizationRules keySyntax = syntaxOfKey.apply(key);
     skipSeparator(keySyntax);
-    ConfigValueSyntax syntax = keySyntax.of(text.substring(position));
+    ConfigValueNormalizationRules syntax = keySyntax.of(text.substring(position));
     String escaped = syntax.isVerbatim() ? asApacheReads(text.substring(position)) : value(syntax);
     int lastLine = firstLine + (syntax.isVerbatim() ? lineEnds.size() : linesUpTo(position));
     return new Entry(
@@ -161,7 +161,7 @@ final class LenientPropertiesParser {
     return (isBlank(c) || isSeparator(c)) && !isEscaped(text, at);
   }
 
-  private void skipSeparator(ConfigValueSyntax syntax) {
+  private void skipSeparator(ConfigValueNormalizationRules syntax) {
     int keyEnd = position;
     int separator = skipBlanks(text, position);
     if (separator < text.length() && isSeparator(text.charAt(separator))) {
@@ -181,8 +181,8 @@ final class LenientPropertiesParser {
   }
 
   /** Reads a value up to the end of the text or a comment, and leaves {@link #position} there. */
-  private String value(ConfigValueSyntax syntax) {
-    boolean list = syntax != ConfigValueSyntax.PATH;
+  private String value(ConfigValueNormalizationRules syntax) {
+    boolean list = syntax != ConfigValueNormalizationRules.PATH;
     StringBuilder value = new StringBuilder();
     boolean elementStart = true;
     while (position < text.length() && !startsComment(position, syntax)) {
@@ -203,7 +203,7 @@ final class LenientPropertiesParser {
       extensions.add("comment after the value");
     }
     trimEnd(value, position < text.length());
-    if (syntax == ConfigValueSyntax.PRINCIPALS) {
+    if (syntax == ConfigValueNormalizationRules.PRINCIPALS) {
       normalizePrincipals(value);
     }
     if (syntax.isName()) {
@@ -216,7 +216,7 @@ final class LenientPropertiesParser {
     return result;
   }
 
-  private boolean startsComment(int at, ConfigValueSyntax syntax) {
+  private boolean startsComment(int at, ConfigValueNormalizationRules syntax) {
     if (toHalfWidth(text.charAt(at)) != '#' || at == 0 || !isBlank(text.charAt(at - 1))) {
       return false;
     }
@@ -264,8 +264,8 @@ final class LenientPropertiesParser {
    * Replaces full-width punctuation and no-break spaces with their ASCII equivalents. In a list of
    * paths, only the characters between the paths are replaced.
    */
-  private String normalized(StringBuilder value, ConfigValueSyntax syntax) {
-    boolean plain = syntax == ConfigValueSyntax.PLAIN;
+  private String normalized(StringBuilder value, ConfigValueNormalizationRules syntax) {
+    boolean plain = syntax == ConfigValueNormalizationRules.PLAIN;
     int at = 0;
     while (at < value.length()) {
       char c = value.charAt(at);

@@ -51,7 +51,7 @@ public record ZooCfg(
   public static ZooCfg load(Path file, Map<String, String> systemProperties) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
-      LiteralConfigParsingFallback.resolveZooKeeper(source);
+      ApacheConfigParsingFallback.resolveZooKeeper(source);
       ZkDynamicConfigFile.Contents dynamicConfig = ZkDynamicConfigFile.load(file, source);
       ConfigFileDiagnostics diagnostics = source.diagnostics(PRODUCT, null);
       return of(
@@ -96,7 +96,7 @@ public record ZooCfg(
         ZooEnsemble.of(
             settings,
             dynamicConfig.membership(),
-            ProposedEnsembleConfigFile.latestProposal(dynamicConfig, disk.dataDir()),
+            PendingReconfigFile.latestProposal(dynamicConfig, disk.dataDir()),
             disk.dataDir(),
             warnings::add);
     ZooTls tls = ZooTls.of(settings);

@@ -4,7 +4,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistent map from byte arrays to byte arrays in a {@link RebuildableKeyValueStore}.
+ * A persistent map from byte arrays to byte arrays in a {@link CheckpointKeyValueStore}.
  * Thread-safe.
  */
 public interface DiskBackedByteArrayMap {

@@ -14,7 +14,7 @@ import org.mapdb.DBMaker;
 import org.mapdb.Serializer;
 
 /**
- * A {@link RebuildableKeyValueStore} in a MapDB file. The file is accessed with positional I/O
+ * A {@link CheckpointKeyValueStore} in a MapDB file. The file is accessed with positional I/O
  * rather than mmap, because a store is read only once and mapped pages would count as this
  * process's memory.
  *
@@ -23,7 +23,7 @@ import org.mapdb.Serializer;
  * therefore records that the last commit completed. It is deleted before each commit, and a store
  * without it is treated as corrupt.
  */
-final class MapDbKeyValueStore implements RebuildableKeyValueStore {
+final class MapDbKeyValueStore implements CheckpointKeyValueStore {
   /** The file name suffix of the marker which records that the last commit completed. */
   static final String COMMIT_MARKER_SUFFIX = ".whole";
 

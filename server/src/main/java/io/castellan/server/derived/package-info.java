@@ -8,7 +8,7 @@
  *
  * <p>MapDB and its dependencies are loaded when the first store is opened, because loading them
  * takes longer than the rest of startup. Call {@link
- * io.castellan.server.derived.RebuildableKeyValueStoreFactory#exists} first if the store may not
+ * io.castellan.server.derived.CheckpointKeyValueStoreFactory#exists} first if the store may not
  * exist.
  */
 @NullMarked

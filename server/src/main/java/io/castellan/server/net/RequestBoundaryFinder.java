@@ -37,6 +37,6 @@ public interface RequestBoundaryFinder {
    * @param requestsPerChunk the maximum number of requests that one chunk completes
    */
   static RequestBoundaryFinder lengthPrefixed(int requestsPerChunk) {
-    return new LengthPrefixedBoundaryFinder(requestsPerChunk);
+    return new LengthPrefixedRequestBoundaryFinder(requestsPerChunk);
   }
 }

@@ -9,7 +9,7 @@ import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
 import io.castellan.server.zk.zab.ObserverSyncLimits;
 import io.castellan.server.zk.zab.QuorumTimeouts;
 import io.castellan.server.zk.zab.ZabLeaderConfig;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +28,7 @@ final class QuorumPeerConfigFactory {
     Membership proposed = ensemble.proposed();
     return new QuorumPeerConfig(
         ensemble.own().id(),
-        new QuorumConfigState(
+        new QuorumConfigTracker(
             ensemble.membership(),
             proposed == null ? ensemble.membership() : proposed,
             reconfigEnabled),

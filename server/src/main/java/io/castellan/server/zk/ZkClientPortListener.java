@@ -39,7 +39,7 @@ final class ZkClientPortListener implements AutoCloseable {
   private @Nullable ReconfigurableClientPort plain;
   private @Nullable ServerSocketListener secure;
   private @Nullable InProcessListener local;
-  private volatile @Nullable ZkServerConnectionContext serverContext;
+  private volatile @Nullable ZkConnectionSharedResources serverContext;
 
   private ZkClientPortListener(int maxFrameBytes) {
     this.maxFrameBytes = maxFrameBytes;
@@ -83,7 +83,7 @@ final class ZkClientPortListener implements AutoCloseable {
   }
 
   /** Starts serving new connections. */
-  void serve(ZkServerConnectionContext context) {
+  void serve(ZkConnectionSharedResources context) {
     serverContext = context;
   }
 
@@ -91,7 +91,7 @@ final class ZkClientPortListener implements AutoCloseable {
     return new ChannelInitializer<Channel>() {
       @Override
       protected void initChannel(Channel channel) {
-        ZkServerConnectionContext serverContext = ZkClientPortListener.this.serverContext;
+        ZkConnectionSharedResources serverContext = ZkClientPortListener.this.serverContext;
         if (serverContext == null) {
           channel.close();
           return;

@@ -69,7 +69,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
     CLOSED
   }
 
-  private final ZkServerConnectionContext serverContext;
+  private final ZkConnectionSharedResources serverContext;
   private final Channel channel;
   private final String ip;
   private final String remoteAddress;
@@ -85,7 +85,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   private long batchBytes;
 
   ZkConnection(
-      Channel channel, InboundBackpressureHandler gate, ZkServerConnectionContext serverContext) {
+      Channel channel, InboundBackpressureHandler gate, ZkConnectionSharedResources serverContext) {
     this.serverContext = serverContext;
     this.channel = channel;
     SocketAddress remote = channel.remoteAddress();

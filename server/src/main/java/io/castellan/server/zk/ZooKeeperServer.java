@@ -13,10 +13,10 @@ import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.ServerSocketListener;
 import io.castellan.server.net.YieldingEventLoopExecutor;
+import io.castellan.server.zk.admin.AdminServerAndMonitoringLauncher;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
 import io.castellan.server.zk.admin.FourLetterCommands;
 import io.castellan.server.zk.admin.ZkAdminCommandContext;
-import io.castellan.server.zk.admin.ZkAdminServicesLifecycle;
 import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.ZkAclChecker;
@@ -28,23 +28,23 @@ import io.castellan.server.zk.pipeline.ContainerManager;
 import io.castellan.server.zk.pipeline.ContainerZnodeCleanupConfig;
 import io.castellan.server.zk.pipeline.GroupCommitPolicy;
 import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
-import io.castellan.server.zk.pipeline.QuorumChannelSecurity;
+import io.castellan.server.zk.pipeline.QuorumTlsSaslInitializer;
 import io.castellan.server.zk.pipeline.TxnLogAppender;
 import io.castellan.server.zk.pipeline.ZkSnapshotScheduler;
 import io.castellan.server.zk.pipeline.ZkSnapshotThresholdPolicy;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.QuorumPeer;
 import io.castellan.server.zk.quorum.QuorumPeerConfig;
-import io.castellan.server.zk.quorum.QuorumPeerDiskStateManager;
 import io.castellan.server.zk.quorum.RoleFactory;
+import io.castellan.server.zk.quorum.ZabDiskActionExecutor;
 import io.castellan.server.zk.request.IdleConnectionReaper;
-import io.castellan.server.zk.request.ZkClientHandlingConfig;
 import io.castellan.server.zk.request.ZkServerConnectionRegistry;
+import io.castellan.server.zk.request.ZkSessionAndAuthConfig;
 import io.castellan.server.zk.request.handler.ZkRequestHandlerRegistry;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.store.DeletedZkDataFileMonitor;
-import io.castellan.server.zk.store.QuorumEpochAndSyncStorage;
+import io.castellan.server.zk.store.QuorumPeerStorage;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -103,7 +103,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private final List<Lane> storageLanes = new ArrayList<>();
 
   private @Nullable ZkClientPortListener listener;
-  private @Nullable ZkAdminServicesLifecycle adminServices;
+  private @Nullable AdminServerAndMonitoringLauncher adminServices;
   private @Nullable ZkAuditLogger audit;
 
   /**
@@ -199,8 +199,8 @@ public final class ZooKeeperServer implements AutoCloseable {
     // Start the background work: session expiry, maintenance and the JVM pause monitor.
     scheduleMaintenance(storage.directories(), lanes, pipeline);
     ZkAdminCommandContext admin = createAdminContext(storage.directories(), lanes, pipeline);
-    ZkAdminServicesLifecycle services =
-        resources.add(new ZkAdminServicesLifecycle(admin, transport));
+    AdminServerAndMonitoringLauncher services =
+        resources.add(new AdminServerAndMonitoringLauncher(admin, transport));
     services.startPauseMonitor(config.monitoring(), clock, onFailure);
     DataTreeOptions treeOptions = storage.tree().image().options();
     lanes.start();
@@ -311,8 +311,8 @@ public final class ZooKeeperServer implements AutoCloseable {
       ZkWritePipeline ensemble, ZkAclChecker acls, ZkRequestLimits requestLimits) {
     ZooEnsemble ensembleConfig = config.ensemble();
     ZooAuth.Required required = config.auth().required();
-    ZkClientHandlingConfig sessionConfig =
-        new ZkClientHandlingConfig(
+    ZkSessionAndAuthConfig sessionConfig =
+        new ZkSessionAndAuthConfig(
             config.sessions().minTimeoutMs(),
             config.sessions().maxTimeoutMs(),
             config.limits().sessionlessTimeoutMs(),
@@ -340,13 +340,13 @@ public final class ZooKeeperServer implements AutoCloseable {
     Lane historyLane = newLane("zk-history");
     historyLane.start();
     QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);
-    QuorumEpochAndSyncStorage store = storage.directories().quorumPeerStore();
+    QuorumPeerStorage store = storage.directories().quorumPeerStore();
     QuorumMetrics quorumMetrics = new QuorumMetrics(metrics.registry());
     NettyTransport quorumTransport =
         resources
             .add(NettyTransport.open("zk-quorum", 1))
             .withSecurity(
-                QuorumChannelSecurity.of(
+                QuorumTlsSaslInitializer.of(
                     config.tls().quorum(),
                     config.auth().betweenServers(),
                     ensembleConfig.membership()));
@@ -355,7 +355,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         new QuorumPeer(
             ensemble,
             peerConfig,
-            new QuorumPeerDiskStateManager(ensemble, lanes.snapshot(), store),
+            new ZabDiskActionExecutor(ensemble, lanes.snapshot(), store),
             historyLane,
             new RoleFactory(
                 ensemble, peerConfig, storage.committedLog(), pipeline.preparerFactory()),
@@ -481,8 +481,8 @@ public final class ZooKeeperServer implements AutoCloseable {
                       () -> watchEventExecutors.values().forEach(YieldingEventLoopExecutor::flush));
             });
     FourLetterWordResponder fourLetterWordResponder = new FourLetterWordResponder();
-    ZkServerConnectionContext serverContext =
-        new ZkServerConnectionContext(
+    ZkConnectionSharedResources serverContext =
+        new ZkConnectionSharedResources(
             ensemble.lane(),
             clients,
             watchEventExecutors,

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * An asynchronous ZooKeeper client. Any thread may submit operations to its session.
  *
  * <p>All callbacks and listener calls run on the given executor, in the order of the server's
- * responses. Paths in requests and responses are relative to the chroot. See {@link ZkResult} for
- * the possible results.
+ * responses. Paths in requests and responses are relative to the chroot. See {@link
+ * ZkOperationResult} for the possible results.
  */
 public final class ZkClient implements AutoCloseable {
   private final ZkClientSession session;
@@ -52,7 +52,7 @@ public final class ZkClient implements AutoCloseable {
    * @param listener receives session state changes and watch events
    */
   public static ZkClient start(
-      ZkServerAddressesAndTransport servers,
+      ZkClientConnectionConfig servers,
       ZkClientSettings settings,
       Executor executor,
       ZkSessionEventListener listener) {
@@ -68,7 +68,7 @@ public final class ZkClient implements AutoCloseable {
       byte @Nullable [] data,
       List<Acl> acl,
       CreateMode mode,
-      Consumer<ZkResult<Create.Response>> callback) {
+      Consumer<ZkOperationResult<Create.Response>> callback) {
     create(chroot.absolute(path), data, acl, mode, chroot::readCreateResponse, callback);
   }
 
@@ -85,13 +85,15 @@ public final class ZkClient implements AutoCloseable {
    *
    * @param version the expected version, or -1 for any
    */
-  public void delete(String path, int version, Consumer<ZkResult<Delete.Response>> callback) {
+  public void delete(
+      String path, int version, Consumer<ZkOperationResult<Delete.Response>> callback) {
     Delete.Request request = new Delete.Request(chroot.absolute(path), version);
     submit(OpCode.DELETE, request::write, noBody -> new Delete.Response(), null, callback);
   }
 
   /** Checks whether a node exists, and optionally sets a watch on it or on its creation. */
-  public void exists(String path, boolean watch, Consumer<ZkResult<Exists.Response>> callback) {
+  public void exists(
+      String path, boolean watch, Consumer<ZkOperationResult<Exists.Response>> callback) {
     Exists.Request request = new Exists.Request(chroot.absolute(path), watch);
     submit(
         OpCode.EXISTS,
@@ -102,7 +104,8 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /** Reads a node, and optionally sets a watch if it exists. */
-  public void getData(String path, boolean watch, Consumer<ZkResult<GetData.Response>> callback) {
+  public void getData(
+      String path, boolean watch, Consumer<ZkOperationResult<GetData.Response>> callback) {
     GetData.Request request = new GetData.Request(chroot.absolute(path), watch);
     submit(
         OpCode.GET_DATA,
@@ -119,7 +122,8 @@ public final class ZkClient implements AutoCloseable {
    * @param callback receives one result per path, in order
    */
   public void getData(
-      List<String> paths, Consumer<ZkResult<List<ZkResult<GetData.Response>>>> callback) {
+      List<String> paths,
+      Consumer<ZkOperationResult<List<ZkOperationResult<GetData.Response>>>> callback) {
     List<MultiReadOp> reads = new ArrayList<>(paths.size());
     for (String path : paths) {
       reads.add(new GetData.Request(chroot.absolute(path), false));
@@ -128,15 +132,15 @@ public final class ZkClient implements AutoCloseable {
     submit(OpCode.MULTI_READ, request::write, ZkClient::readMultiReadResults, null, callback);
   }
 
-  private static List<ZkResult<GetData.Response>> readMultiReadResults(JuteReader reader) {
-    List<ZkResult<GetData.Response>> outcomes = new ArrayList<>();
+  private static List<ZkOperationResult<GetData.Response>> readMultiReadResults(JuteReader reader) {
+    List<ZkOperationResult<GetData.Response>> outcomes = new ArrayList<>();
     for (MultiResult result : MultiRead.Response.read(reader).results()) {
       if (result instanceof GetData.Response data) {
-        outcomes.add(new ZkResult<>(KeeperError.OK, data));
+        outcomes.add(new ZkOperationResult<>(KeeperError.OK, data));
       } else {
         KeeperError error =
             result instanceof ErrorResult failed ? KeeperError.fromCode(failed.err()) : null;
-        outcomes.add(ZkResult.failed(error == null ? KeeperError.SYSTEM_ERROR : error));
+        outcomes.add(ZkOperationResult.failed(error == null ? KeeperError.SYSTEM_ERROR : error));
       }
     }
     return outcomes;
@@ -151,7 +155,7 @@ public final class ZkClient implements AutoCloseable {
       String path,
       byte @Nullable [] data,
       int version,
-      Consumer<ZkResult<SetData.Response>> callback) {
+      Consumer<ZkOperationResult<SetData.Response>> callback) {
     SetData.Request request = new SetData.Request(chroot.absolute(path), data, version);
     submit(OpCode.SET_DATA, request::write, SetData.Response::read, null, callback);
   }
@@ -161,7 +165,7 @@ public final class ZkClient implements AutoCloseable {
    * exists.
    */
   public void getChildren(
-      String path, boolean watch, Consumer<ZkResult<GetChildren.Response>> callback) {
+      String path, boolean watch, Consumer<ZkOperationResult<GetChildren.Response>> callback) {
     GetChildren.Request request = new GetChildren.Request(chroot.absolute(path), watch);
     submit(
         OpCode.GET_CHILDREN,
@@ -172,7 +176,7 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /** Reads a node's ACL. */
-  public void getAcl(String path, Consumer<ZkResult<GetAcl.Response>> callback) {
+  public void getAcl(String path, Consumer<ZkOperationResult<GetAcl.Response>> callback) {
     GetAcl.Request request = new GetAcl.Request(chroot.absolute(path));
     submit(OpCode.GET_ACL, request::write, GetAcl.Response::read, null, callback);
   }
@@ -183,19 +187,23 @@ public final class ZkClient implements AutoCloseable {
    * @param version the expected ACL version, or -1 for any
    */
   public void setAcl(
-      String path, List<Acl> acl, int version, Consumer<ZkResult<SetAcl.Response>> callback) {
+      String path,
+      List<Acl> acl,
+      int version,
+      Consumer<ZkOperationResult<SetAcl.Response>> callback) {
     SetAcl.Request request = new SetAcl.Request(chroot.absolute(path), acl, version);
     submit(OpCode.SET_ACL, request::write, SetAcl.Response::read, null, callback);
   }
 
   /** Applies several writes atomically. */
-  public void multi(List<ZkMultiOperation> writes, Consumer<ZkResult<Multi.Response>> callback) {
+  public void multi(
+      List<ZkMultiOperation> writes, Consumer<ZkOperationResult<Multi.Response>> callback) {
     Multi.Request request = new Multi.Request(writes.stream().map(chroot::toMultiPart).toList());
     submit(OpCode.MULTI, request::write, chroot::readMultiResponse, null, callback);
   }
 
   /** Completes when the connected server has applied everything that the leader had committed. */
-  public void sync(String path, Consumer<ZkResult<Sync.Response>> callback) {
+  public void sync(String path, Consumer<ZkOperationResult<Sync.Response>> callback) {
     Sync.Request request = new Sync.Request(chroot.absolute(path));
     submit(OpCode.SYNC, request::write, Sync.Response::read, null, callback);
   }
@@ -228,7 +236,7 @@ public final class ZkClient implements AutoCloseable {
       List<Acl> acl,
       CreateMode mode,
       Function<JuteReader, Create.Response> reader,
-      Consumer<ZkResult<Create.Response>> callback) {
+      Consumer<ZkOperationResult<Create.Response>> callback) {
     Create.Request request = new Create.Request(absolute, data, acl, mode.flags());
     submit(OpCode.CREATE, request::write, reader, null, callback);
   }
@@ -253,19 +261,19 @@ public final class ZkClient implements AutoCloseable {
         });
   }
 
-  private static PendingZkOp.@Nullable Watch watch(
+  private static PendingZkClientRequest.@Nullable Watch watch(
       boolean watch, ZkClientWatchRegistry.Kind kind, String absolutePath) {
-    return watch ? new PendingZkOp.Watch(kind, absolutePath) : null;
+    return watch ? new PendingZkClientRequest.Watch(kind, absolutePath) : null;
   }
 
   private <T> void submit(
       OpCode type,
       Consumer<JuteWriter> body,
       Function<JuteReader, T> reader,
-      PendingZkOp.@Nullable Watch watch,
-      Consumer<ZkResult<T>> callback) {
+      PendingZkClientRequest.@Nullable Watch watch,
+      Consumer<ZkOperationResult<T>> callback) {
     session.submit(
-        new PendingZkOp<>(
+        new PendingZkClientRequest<>(
             type, session.knownGeneration(), body, reader, watch, executor, callback));
   }
 }

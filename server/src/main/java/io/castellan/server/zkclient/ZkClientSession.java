@@ -43,21 +43,21 @@ final class ZkClientSession {
   private static final byte[] NO_PASSWORD = new byte[Connect.PASSWORD_BYTES];
 
   private final ZkClientSettings settings;
-  private final ZkServerAddressesAndTransport servers;
+  private final ZkClientConnectionConfig servers;
   private final Executor executor;
   private final ZkSessionEventListener listener;
   private final Chroot chroot;
   private final EventLoop loop;
   private final ZkConnector connector;
-  private final MpscUnboundedArrayQueue<PendingZkOp<?>> submissions =
+  private final MpscUnboundedArrayQueue<PendingZkClientRequest<?>> submissions =
       new MpscUnboundedArrayQueue<>(CHUNK);
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private final CountDownLatch closedLatch = new CountDownLatch(1);
   private volatile int knownGeneration;
   private volatile long sessionId;
 
-  private final ArrayDeque<PendingZkOp<?>> unsent = new ArrayDeque<>();
-  private final ArrayDeque<PendingZkOp<?>> sent = new ArrayDeque<>();
+  private final ArrayDeque<PendingZkClientRequest<?>> unsent = new ArrayDeque<>();
+  private final ArrayDeque<PendingZkClientRequest<?>> sent = new ArrayDeque<>();
   private final ZkClientWatchRegistry watches = new ZkClientWatchRegistry();
   private @Nullable ZkClientConnection connection;
   private @Nullable KeeperError finalError;
@@ -78,7 +78,7 @@ final class ZkClientSession {
   private long lastConnectedNanos = System.nanoTime();
 
   ZkClientSession(
-      ZkServerAddressesAndTransport servers,
+      ZkClientConnectionConfig servers,
       ZkClientSettings settings,
       Chroot chroot,
       Executor executor,
@@ -99,13 +99,13 @@ final class ZkClientSession {
   }
 
   /** Submits an operation. May be called on any thread. */
-  void submit(PendingZkOp<?> op) {
+  void submit(PendingZkClientRequest<?> op) {
     submissions.offer(op);
     if (drainScheduled.compareAndSet(false, true)) {
       try {
         loop.execute(this::takeSubmissions);
       } catch (RejectedExecutionException loopEnded) {
-        PendingZkOp<?> rejected;
+        PendingZkClientRequest<?> rejected;
         while ((rejected = submissions.poll()) != null) {
           rejected.fail(KeeperError.SESSION_EXPIRED);
         }
@@ -147,7 +147,7 @@ final class ZkClientSession {
 
   private void takeSubmissions() {
     drainScheduled.set(false);
-    PendingZkOp<?> op;
+    PendingZkClientRequest<?> op;
     while ((op = submissions.poll()) != null) {
       KeeperError rejection = rejectionError(op);
       if (rejection == null) {
@@ -159,7 +159,7 @@ final class ZkClientSession {
     sendPending();
   }
 
-  private @Nullable KeeperError rejectionError(PendingZkOp<?> op) {
+  private @Nullable KeeperError rejectionError(PendingZkClientRequest<?> op) {
     if (finalError != null) {
       return finalError;
     }
@@ -178,7 +178,7 @@ final class ZkClientSession {
     }
     boolean written = false;
     while (sent.size() < settings.maxInFlight() && !unsent.isEmpty()) {
-      PendingZkOp<?> op = unsent.poll();
+      PendingZkClientRequest<?> op = unsent.poll();
       op.xid = nextXid();
       if (open.write(new RequestHeader(op.xid, op.type.code()), op.body)) {
         sent.add(op);
@@ -303,7 +303,7 @@ final class ZkClientSession {
   }
 
   private void onReply(ReplyHeader header, JuteReader reader) {
-    PendingZkOp<?> op = sent.peek();
+    PendingZkClientRequest<?> op = sent.peek();
     if (op == null || op.xid != header.xid()) {
       throw new JuteException(
           "Received a response out of order, with xid "
@@ -323,22 +323,22 @@ final class ZkClientSession {
     sendPending();
   }
 
-  private static String headXid(@Nullable PendingZkOp<?> op) {
+  private static String headXid(@Nullable PendingZkClientRequest<?> op) {
     return op == null ? "none" : Integer.toString(op.xid);
   }
 
-  private <T> void complete(PendingZkOp<T> op, int err, JuteReader reader) {
-    ZkResult<T> result;
+  private <T> void complete(PendingZkClientRequest<T> op, int err, JuteReader reader) {
+    ZkOperationResult<T> result;
     if (err == KeeperError.OK.code()) {
       // Decode before dequeuing: if decoding throws, the operation is still in the sent queue and
       // fails with the others when the connection closes.
       result = op.read(reader);
     } else {
       KeeperError error = KeeperError.fromCode(err);
-      result = ZkResult.failed(error == null ? KeeperError.SYSTEM_ERROR : error);
+      result = ZkOperationResult.failed(error == null ? KeeperError.SYSTEM_ERROR : error);
     }
     sent.poll();
-    PendingZkOp.Watch watch = op.watch;
+    PendingZkClientRequest.Watch watch = op.watch;
     if (watch != null) {
       if (result.isOk()) {
         watches.add(watch.kind(), watch.path(), true);
@@ -468,8 +468,8 @@ final class ZkClientSession {
     }
   }
 
-  private static void failAll(ArrayDeque<PendingZkOp<?>> ops, KeeperError error) {
-    PendingZkOp<?> op;
+  private static void failAll(ArrayDeque<PendingZkClientRequest<?>> ops, KeeperError error) {
+    PendingZkClientRequest<?> op;
     while ((op = ops.poll()) != null) {
       op.fail(error);
     }

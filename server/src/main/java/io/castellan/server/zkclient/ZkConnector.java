@@ -38,7 +38,7 @@ final class ZkConnector {
 
   private static final int MIN_CONNECT_TIMEOUT_MS = 1000;
 
-  private final ZkServerAddressesAndTransport servers;
+  private final ZkClientConnectionConfig servers;
   private final EventLoop loop;
   private final ZkClientSession session;
   private final int connectTimeoutMs;
@@ -49,7 +49,7 @@ final class ZkConnector {
   private boolean stopped;
 
   ZkConnector(
-      ZkServerAddressesAndTransport servers,
+      ZkClientConnectionConfig servers,
       EventLoop loop,
       ZkClientSession session,
       ZkClientSettings settings) {

@@ -13,15 +13,16 @@ import io.castellan.zk.protocol.message.MultiResult;
 final class ZkMultiErrorExtractor {
   private ZkMultiErrorExtractor() {}
 
-  static <T> ZkResult<T> toResult(T response) {
+  static <T> ZkOperationResult<T> toResult(T response) {
     if (response instanceof Multi.Response multi) {
       for (MultiResult result : multi.results()) {
         if (result instanceof ErrorResult error && error.err() != KeeperError.OK.code()) {
           KeeperError known = KeeperError.fromCode(error.err());
-          return new ZkResult<>(known == null ? KeeperError.SYSTEM_ERROR : known, response);
+          return new ZkOperationResult<>(
+              known == null ? KeeperError.SYSTEM_ERROR : known, response);
         }
       }
     }
-    return new ZkResult<>(KeeperError.OK, response);
+    return new ZkOperationResult<>(KeeperError.OK, response);
   }
 }

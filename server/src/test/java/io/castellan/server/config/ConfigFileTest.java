@@ -184,8 +184,11 @@ class ConfigFileTest {
       byte[] bytes = text.toString().getBytes(UTF_8);
       Map<String, String> expected = StrictPropertiesParser.parseOrEmpty(bytes);
       expected.remove(""); // java.util.Properties turns a lone backslash into an empty key.
-      for (ConfigValueSyntax syntax :
-          List.of(ConfigValueSyntax.PLAIN, ConfigValueSyntax.PATH, ConfigValueSyntax.SECRET)) {
+      for (ConfigValueNormalizationRules syntax :
+          List.of(
+              ConfigValueNormalizationRules.PLAIN,
+              ConfigValueNormalizationRules.PATH,
+              ConfigValueNormalizationRules.SECRET)) {
         Map<String, String> actual = new TreeMap<>();
         LenientPropertiesParser.parse(ConfigFileCharsetDecoder.of(bytes), key -> syntax)
             .forEach(entry -> actual.put(entry.key(), entry.value()));
@@ -357,7 +360,7 @@ class ConfigFileTest {
 
   private static String value(byte[] line) {
     return LenientPropertiesParser.parse(
-            ConfigFileCharsetDecoder.of(line), ConfigValueSyntax::ofZooKeeper)
+            ConfigFileCharsetDecoder.of(line), ConfigValueNormalizationRules::ofZooKeeper)
         .get(0)
         .value();
   }

@@ -88,8 +88,10 @@ class ConfigFuzzTest implements FuzzTarget {
     return (kind + new String(text.getBytes(charset), ISO_8859_1)).getBytes(ISO_8859_1);
   }
 
-  private static Function<String, ConfigValueSyntax> syntax(char kind) {
-    return kind == 'z' ? ConfigValueSyntax::ofZooKeeper : ConfigValueSyntax::ofKafka;
+  private static Function<String, ConfigValueNormalizationRules> syntax(char kind) {
+    return kind == 'z'
+        ? ConfigValueNormalizationRules::ofZooKeeper
+        : ConfigValueNormalizationRules::ofKafka;
   }
 
   @Override

@@ -239,7 +239,7 @@ class InboundBackpressureHandlerTest {
                 ReferenceCountUtil.release(chunk);
               }
             });
-    int large = LengthPrefixedBoundaryFinder.LARGE_BYTES;
+    int large = LengthPrefixedRequestBoundaryFinder.LARGE_BYTES;
     for (int i = 0; i < 2; i++) {
       connection.channel.writeInbound(Unpooled.buffer().writeInt(large));
       connection.channel.writeInbound(Unpooled.buffer().writeZero(large));

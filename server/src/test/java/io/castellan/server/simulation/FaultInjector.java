@@ -30,7 +30,7 @@ public final class FaultInjector {
     stopped = true;
     simulation.trace("fault injection stopped");
     network.heal();
-    network.setFaults(NetworkFaults.NONE);
+    network.setFaults(SimulatedNetworkFaultConfig.NONE);
     hosts.forEach(SimulatedHost::start);
   }
 
@@ -72,8 +72,8 @@ public final class FaultInjector {
   }
 
   private void randomizeNetworkFaults() {
-    NetworkFaults faults =
-        new NetworkFaults(
+    SimulatedNetworkFaultConfig faults =
+        new SimulatedNetworkFaultConfig(
             0,
             simulation.between(0, 400),
             simulation.random().nextInt(3) * 0.1,

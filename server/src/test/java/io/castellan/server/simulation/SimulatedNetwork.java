@@ -17,7 +17,7 @@ public final class SimulatedNetwork<M> {
   private final Map<Link, Long> lastArrivalMs = new HashMap<>();
   private final Map<Link, Integer> generations = new HashMap<>();
   private final Set<Link> disconnected = new HashSet<>();
-  private NetworkFaults faults = NetworkFaults.NONE;
+  private SimulatedNetworkFaultConfig faults = SimulatedNetworkFaultConfig.NONE;
 
   /** Receives delivered messages, even if the destination host is down. */
   @FunctionalInterface
@@ -35,7 +35,7 @@ public final class SimulatedNetwork<M> {
   }
 
   /** Sets the faults for messages sent from now on. */
-  public void setFaults(NetworkFaults newFaults) {
+  public void setFaults(SimulatedNetworkFaultConfig newFaults) {
     faults = newFaults;
   }
 

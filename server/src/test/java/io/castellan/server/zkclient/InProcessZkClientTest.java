@@ -45,8 +45,7 @@ class InProcessZkClientTest implements ZkSessionEventListener {
                 ZooCfg.of(zooCfg, Map.of()), transport, Clock.SYSTEM, (lane, e) -> {});
         ZkClient client =
             ZkClient.start(
-                ZkServerAddressesAndTransport.inProcess(
-                    server.localEventLoops(), server.localAddress()),
+                ZkClientConnectionConfig.inProcess(server.localEventLoops(), server.localAddress()),
                 settings,
                 Runnable::run,
                 this)) {

@@ -102,13 +102,13 @@ final class ZkClientTest {
     create(client, "/a", CreateMode.PERSISTENT);
     create(client, "/b", CreateMode.PERSISTENT);
     assertTrue(call(done -> client.setData("/b", bytes("2"), 0, done::accept)).isOk());
-    CompletableFuture<ZkResult<List<ZkResult<GetData.Response>>>> response =
+    CompletableFuture<ZkOperationResult<List<ZkOperationResult<GetData.Response>>>> response =
         new CompletableFuture<>();
     client.getData(List.of("/a", "/missing", "/b"), response::complete);
-    List<ZkResult<GetData.Response>> read = response.get(10, TimeUnit.SECONDS).get();
+    List<ZkOperationResult<GetData.Response>> read = response.get(10, TimeUnit.SECONDS).get();
     assertEquals(
         List.of(KeeperError.OK, KeeperError.NO_NODE, KeeperError.OK),
-        read.stream().map(ZkResult::error).toList());
+        read.stream().map(ZkOperationResult::error).toList());
     assertEquals("2", new String(requireNonNull(read.get(2).get().data()), StandardCharsets.UTF_8));
   }
 
@@ -242,7 +242,7 @@ final class ZkClientTest {
             .withIdentities(List.of(new ZkClientSettings.Identity("digest", bytes("ann:secret"))));
     try (ZkClient ann =
         ZkClient.start(
-            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(server.address())),
             settings,
             lane,
             recorder)) {
@@ -264,7 +264,7 @@ final class ZkClientTest {
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withLogin(login);
     try (ZkClient ann =
         ZkClient.start(
-            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(server.address())),
             settings,
             lane,
             recorder)) {
@@ -320,7 +320,7 @@ final class ZkClientTest {
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS).withAbandoned(credentials);
     try (ZkClient successor =
         ZkClient.start(
-            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(server.address())),
             settings,
             lane,
             recorder)) {
@@ -331,7 +331,7 @@ final class ZkClientTest {
         new ZkSessionCredentials(credentials.sessionId() + 1, credentials.password());
     try (ZkClient successor =
         ZkClient.start(
-            ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(server.address())),
             settings.withAbandoned(wrong),
             lane,
             recorder)) {
@@ -342,8 +342,8 @@ final class ZkClientTest {
   @Test
   void reportsWhetherServerConfirmedSessionClose() throws Exception {
     ZkClientSettings settings = new ZkClientSettings("", SESSION_MS);
-    ZkServerAddressesAndTransport servers =
-        ZkServerAddressesAndTransport.tcp(transport, List.of(server.address()));
+    ZkClientConnectionConfig servers =
+        ZkClientConnectionConfig.tcp(transport, List.of(server.address()));
     ZkClient other = ZkClient.start(servers, settings, lane, recorder);
     assertTrue(call(done -> other.exists("/", false, done::accept)).isOk());
     assertTrue(other.closeAndConfirm());
@@ -375,15 +375,15 @@ final class ZkClientTest {
 
   private ZkClient open(String chroot, int sessionMs) {
     return ZkClient.start(
-        ZkServerAddressesAndTransport.tcp(transport, List.of(server.address())),
+        ZkClientConnectionConfig.tcp(transport, List.of(server.address())),
         new ZkClientSettings(chroot, sessionMs),
         lane,
         recorder);
   }
 
-  private ZkResult<Create.Response> create(ZkClient zkClient, String path, CreateMode mode)
+  private ZkOperationResult<Create.Response> create(ZkClient zkClient, String path, CreateMode mode)
       throws Exception {
-    CompletableFuture<ZkResult<Create.Response>> response = new CompletableFuture<>();
+    CompletableFuture<ZkOperationResult<Create.Response>> response = new CompletableFuture<>();
     zkClient.create(path, bytes("x"), Acl.OPEN, mode, response::complete);
     return response.get(10, TimeUnit.SECONDS);
   }
@@ -395,11 +395,12 @@ final class ZkClientTest {
   }
 
   /** Runs an operation and returns its result, retrying on connection loss. */
-  private static ZkResult<?> call(Consumer<Consumer<ZkResult<?>>> operation) throws Exception {
+  private static ZkOperationResult<?> call(Consumer<Consumer<ZkOperationResult<?>>> operation)
+      throws Exception {
     while (true) {
-      CompletableFuture<ZkResult<?>> response = new CompletableFuture<>();
+      CompletableFuture<ZkOperationResult<?>> response = new CompletableFuture<>();
       operation.accept(response::complete);
-      ZkResult<?> result = response.get(10, TimeUnit.SECONDS);
+      ZkOperationResult<?> result = response.get(10, TimeUnit.SECONDS);
       if (result.error() != KeeperError.CONNECTION_LOSS) {
         return result;
       }

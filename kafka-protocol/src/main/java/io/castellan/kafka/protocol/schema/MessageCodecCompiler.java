@@ -340,6 +340,6 @@ final class MessageCodecCompiler {
   private static MethodHandle helperMethod(String name, Class<?> result, Class<?>... parameters)
       throws ReflectiveOperationException {
     return LOOKUP.findStatic(
-        CompiledMessageCodecHelpers.class, name, methodType(result, parameters));
+        GeneratedCodecFieldMethods.class, name, methodType(result, parameters));
   }
 }

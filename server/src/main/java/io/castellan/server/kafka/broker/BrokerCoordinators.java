@@ -45,17 +45,17 @@ final class BrokerCoordinators implements AutoCloseable {
   private final GroupCoordinatorService groups;
   private final GroupLagCollector lagCollector;
   private final TransactionCoordinatorService transactions;
-  private final ShareGroupWiring shares;
-  private final GroupProtocolCompatibilityCheck groupProtocolCheck;
+  private final ShareGroupComponents shares;
+  private final GroupProtocolBrokerVersionCheck groupProtocolCheck;
 
   /** Creates the coordinators; {@code settings} returns the broker's current config. */
   BrokerCoordinators(
       BrokerConfig config,
       Supplier<Settings> settings,
       BrokerLifecycle lifecycle,
-      BrokerStorage storage,
+      BrokerStorageLayer storage,
       InterBrokerTransport interBroker,
-      BrokerRuntime runtime) {
+      BrokerResourceManager runtime) {
     MetadataCache metadataCache = lifecycle.metadataCache();
     this.host = new CoordinatorRuntimeManager(runtime, metadataCache, storage);
     // Producer IDs are allocated on a separate lane, so that new producers never wait behind disk
@@ -68,7 +68,7 @@ final class BrokerCoordinators implements AutoCloseable {
     ShareGroupConfigProvider shareConfigs =
         new ShareGroupConfigProvider(settings, metadataCache::image);
     this.shares =
-        new ShareGroupWiring(
+        new ShareGroupComponents(
             config,
             host,
             shareConfigs,
@@ -80,7 +80,7 @@ final class BrokerCoordinators implements AutoCloseable {
         new InterBrokerClientConfig(
             "groups", CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_RESPONSE_BYTES);
     this.groupProtocolCheck =
-        new GroupProtocolCompatibilityCheck(
+        new GroupProtocolBrokerVersionCheck(
             host.anyLane(),
             metadataCache::brokerId,
             metadataCache::image,
@@ -123,7 +123,7 @@ final class BrokerCoordinators implements AutoCloseable {
     return transactions;
   }
 
-  ShareGroupWiring shares() {
+  ShareGroupComponents shares() {
     return shares;
   }
 
@@ -154,7 +154,7 @@ final class BrokerCoordinators implements AutoCloseable {
       groupProtocolCheck.disable(
           registry, "topics have no IDs, as in clusters older than Kafka 2.8");
     } else if (!InterBrokerVersion.of(protocol)
-        .isAtLeast(GroupProtocolCompatibilityCheck.MIN_INTER_BROKER_VERSION)) {
+        .isAtLeast(GroupProtocolBrokerVersionCheck.MIN_INTER_BROKER_VERSION)) {
       groupProtocolCheck.disable(
           registry,
           "inter.broker.protocol.version is "

@@ -41,7 +41,7 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
   private final List<CoordinatorCheckpointStore> openCheckpoints = new ArrayList<>();
 
   CoordinatorRuntimeManager(
-      BrokerRuntime runtime, MetadataCache metadataCache, BrokerStorage storage) {
+      BrokerResourceManager runtime, MetadataCache metadataCache, BrokerStorageLayer storage) {
     int cores = Runtime.getRuntime().availableProcessors();
     this.metadataCache = metadataCache;
     this.partitions = storage.partitions();

@@ -8,7 +8,7 @@ import io.castellan.server.kafka.handler.security.DelegationTokenService;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.security.DelegationToken;
-import io.castellan.server.kafka.security.DelegationTokenHmacs;
+import io.castellan.server.kafka.security.DelegationTokenHmacGenerator;
 import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -35,7 +35,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   private static final int ITERATIONS = 4096;
 
   private final DelegationTokenSettings settings;
-  private final @Nullable DelegationTokenHmacs hmacs;
+  private final @Nullable DelegationTokenHmacGenerator hmacs;
   private final Clock clock;
   private final SecureRandom random = new SecureRandom();
   private final Map<CredentialKey, ScramCredential> credentials = new ConcurrentHashMap<>();
@@ -46,7 +46,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   DelegationTokenManager(DelegationTokenSettings settings, Clock clock) {
     this.settings = settings;
     String key = settings.secretKey();
-    this.hmacs = key == null ? null : new DelegationTokenHmacs(key);
+    this.hmacs = key == null ? null : new DelegationTokenHmacGenerator(key);
     this.clock = clock;
   }
 

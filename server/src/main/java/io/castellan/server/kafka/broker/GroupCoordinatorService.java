@@ -136,8 +136,8 @@ final class GroupCoordinatorService {
     groupFactories.put(
         GroupKind.SHARE,
         (groupId, shardHandle) -> new ShareGroup(groupId, shareContext, shardHandle));
-    StreamsGroupWiring streamsGroups =
-        new StreamsGroupWiring(config.streamsGroups(), brokerConfig, cluster);
+    StreamsGroupFactory streamsGroups =
+        new StreamsGroupFactory(config.streamsGroups(), brokerConfig, cluster);
     groupFactories.put(GroupKind.STREAMS, streamsGroups.factory());
     JoinGroupMetadataMemoryLimiter metadataLimiter =
         new JoinGroupMetadataMemoryLimiter(

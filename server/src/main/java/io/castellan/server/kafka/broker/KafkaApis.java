@@ -112,8 +112,8 @@ import io.castellan.server.kafka.handler.config.ListenerConfigValidator;
 import io.castellan.server.kafka.handler.config.PushTelemetryHandler;
 import io.castellan.server.kafka.handler.controller.AllocateProducerIdsHandler;
 import io.castellan.server.kafka.handler.controller.AlterPartitionHandler;
-import io.castellan.server.kafka.handler.controller.ControlPlaneHandlerContext;
 import io.castellan.server.kafka.handler.controller.ControlledShutdownHandler;
+import io.castellan.server.kafka.handler.controller.ControllerRequestHandlerContext;
 import io.castellan.server.kafka.handler.controller.LeaderAndIsrHandler;
 import io.castellan.server.kafka.handler.controller.StopReplicaHandler;
 import io.castellan.server.kafka.handler.controller.UpdateMetadataHandler;
@@ -227,7 +227,7 @@ public final class KafkaApis {
     this.controllerClient = lifecycle.controllerClient();
     this.image = metadataCache::image;
     this.cluster =
-        new ImageBackedMetadataLookup(
+        new ProduceFetchMetadataLookup(
             image, config.identity().rack(), config.replication().readsNearby());
   }
 
@@ -283,7 +283,7 @@ public final class KafkaApis {
    * on the {@code reads} executor.
    */
   void serveLogs(
-      BrokerStorage storage,
+      BrokerStorageLayer storage,
       ReplicationThrottle leaderThrottle,
       Executor reads,
       BrokerTopicStats topicStats,
@@ -356,7 +356,7 @@ public final class KafkaApis {
       BrokerCoordinators coordinators,
       HostedPartitionRegistry partitions,
       BrokerTopicStats topicStats) {
-    ShareGroupWiring shares = coordinators.shares();
+    ShareGroupComponents shares = coordinators.shares();
     if (config.shareGroups().served()) {
       CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
       ShareSessionCache sessions = new ShareSessionCache(config.shareGroups().maxSessions());
@@ -506,7 +506,7 @@ public final class KafkaApis {
   }
 
   /** Registers the handlers of the requests that the controller sends to brokers. */
-  void serveRequestsFromController(ControlPlaneHandlerContext controllerRequests) {
+  void serveRequestsFromController(ControllerRequestHandlerContext controllerRequests) {
     registry.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
     registry.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
     registry.register(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));

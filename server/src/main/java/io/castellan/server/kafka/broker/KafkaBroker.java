@@ -7,7 +7,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
-import io.castellan.server.kafka.handler.controller.ControlPlaneHandlerContext;
+import io.castellan.server.kafka.handler.controller.ControllerRequestHandlerContext;
 import io.castellan.server.kafka.handler.produce.ProduceAppender;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
@@ -22,7 +22,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
@@ -60,7 +60,7 @@ public final class KafkaBroker implements AutoCloseable {
   private static final int DATA_LOSS_FLAG_DELAY_MS = 10_000;
 
   private final BrokerConfig config;
-  private final BrokerRuntime runtime;
+  private final BrokerResourceManager runtime;
 
   /**
    * The resources that are closed first when the broker stops. Controlled shutdown needs the
@@ -73,7 +73,7 @@ public final class KafkaBroker implements AutoCloseable {
 
   private @Nullable BrokerListenerManager listeners;
 
-  private KafkaBroker(BrokerConfig config, BrokerRuntime runtime) {
+  private KafkaBroker(BrokerConfig config, BrokerResourceManager runtime) {
     this.config = config;
     this.runtime = runtime;
   }
@@ -90,12 +90,12 @@ public final class KafkaBroker implements AutoCloseable {
    */
   public static KafkaBroker start(
       BrokerConfig config,
-      Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper,
+      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure,
       Runnable onAllLogDirsFailed)
       throws Exception {
-    KafkaBroker broker = new KafkaBroker(config, new BrokerRuntime(clock, onFailure));
+    KafkaBroker broker = new KafkaBroker(config, new BrokerResourceManager(clock, onFailure));
     try {
       broker.startComponents(zooKeeper, onAllLogDirsFailed);
       return broker;
@@ -106,8 +106,7 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private void startComponents(
-      Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper,
-      Runnable onAllLogDirsFailed)
+      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper, Runnable onAllLogDirsFailed)
       throws Exception {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
@@ -122,9 +121,9 @@ public final class KafkaBroker implements AutoCloseable {
     NettyTransport eventLoops =
         runtime.add(NettyTransport.open("kafka", config.sockets().eventLoops()));
     Codecs codecs = Codecs.compiling(maintenanceLane, Codecs.HOT_AFTER);
-    BrokerSecurity security = new BrokerSecurity(config, codecs, clock);
-    BrokerNetwork network =
-        serving.add(new BrokerNetwork(config, eventLoops, codecs, security, clock));
+    BrokerAuthManager security = new BrokerAuthManager(config, codecs, clock);
+    BrokerNetworkLayer network =
+        serving.add(new BrokerNetworkLayer(config, eventLoops, codecs, security, clock));
     listeners = network.listeners();
 
     // Open the ZooKeeper session, and read the broker ID, cluster ID and dynamic config. The
@@ -139,13 +138,13 @@ public final class KafkaBroker implements AutoCloseable {
     await(settings.load(lifecycle.zkStores().entityAdmin()));
 
     // Recover the logs and set up replication.
-    PartitionReplicationWiring replication =
-        new PartitionReplicationWiring(config, lifecycle, network.interBroker());
-    BrokerStorage storage =
-        BrokerStorage.start(config, settings, directories, lifecycle, replication, runtime);
+    ReplicationComponentFactory replication =
+        new ReplicationComponentFactory(config, lifecycle, network.interBroker());
+    BrokerStorageLayer storage =
+        BrokerStorageLayer.start(config, settings, directories, lifecycle, replication, runtime);
 
     reportDiskFailures(directories, lifecycle, onAllLogDirsFailed);
-    Executor reads = runtime.startBlockingPool("reader", BrokerStorage.MAX_STORAGE_LANES);
+    Executor reads = runtime.startBlockingPool("reader", BrokerStorageLayer.MAX_STORAGE_LANES);
 
     // Create the group, transaction and share coordinators.
     BrokerCoordinators coordinators =
@@ -154,8 +153,8 @@ public final class KafkaBroker implements AutoCloseable {
                 config, settings::effective, lifecycle, storage, network.interBroker(), runtime));
     ReplicaStateChangeApplier replicas =
         coordinators.withCoordinatorLeadership(storage.replicaManager(), identity.brokerId());
-    ControlPlaneHandlerContext controllerRequests =
-        new ControlPlaneHandlerContext(
+    ControllerRequestHandlerContext controllerRequests =
+        new ControllerRequestHandlerContext(
             lifecycle.metadataCache(),
             lifecycle.zkStores(),
             lifecycle.controllerClient(),
@@ -163,7 +162,7 @@ public final class KafkaBroker implements AutoCloseable {
             storage.partitions());
 
     // Register the request handlers.
-    BrokerMonitoring monitoring = new BrokerMonitoring(config, runtime);
+    BrokerMetricsPublisher monitoring = new BrokerMetricsPublisher(config, runtime);
     BrokerTopicStats topicStats = monitoring.topicStats();
     HostedPartitionRegistry partitions = storage.partitions();
     BooleanSupplier verifiesPartitions =
@@ -215,12 +214,12 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private BrokerLifecycle connect(
-      Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper,
-      BrokerNetwork network,
+      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
+      BrokerNetworkLayer network,
       LogDirectories directories) {
     // The ZooKeeper client gets its own event loop, so that load from Kafka clients cannot make the
     // broker's session expire.
-    ZkServerAddressesAndTransport servers =
+    ZkClientConnectionConfig servers =
         zooKeeper.apply(runtime.add(NettyTransport.open("zk-client", 1)));
     return runtime.add(
         BrokerLifecycle.connect(
@@ -272,8 +271,8 @@ public final class KafkaBroker implements AutoCloseable {
   private void join(
       BrokerLifecycle lifecycle,
       ReplicaStateChangeApplier replicas,
-      ControlPlaneHandlerContext controllerRequests,
-      BrokerNetwork network,
+      ControllerRequestHandlerContext controllerRequests,
+      BrokerNetworkLayer network,
       LogDirectories directories)
       throws Exception {
     await(

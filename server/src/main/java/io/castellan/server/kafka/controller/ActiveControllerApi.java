@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 public final class ActiveControllerApi {
   private static final Logger log = LoggerFactory.getLogger(ActiveControllerApi.class);
 
-  private final ControllerDriver driver;
+  private final ControllerStateMachineRunner driver;
 
-  public ActiveControllerApi(ControllerDriver driver) {
+  public ActiveControllerApi(ControllerStateMachineRunner driver) {
     this.driver = driver;
   }
 

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.controller;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventEffects;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
-import io.castellan.server.kafka.controller.core.TopicStateFromZk;
-import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.controller.core.TopicAssignmentAndPartitionStates;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
@@ -32,7 +32,7 @@ final class BrokerAndTopicWatcher {
   private final ControllerStateMachine controller;
   private final KafkaClusterZnodeReader reader;
   private final Supplier<Map<String, TopicImage>> visibleTopics;
-  private final Consumer<ClusterDelta> publishConfigs;
+  private final Consumer<ClusterMetadataDelta> publishConfigs;
   private final Consumer<ControllerEventEffects> outputHandler;
   private final Set<String> topicsBeingRead = new HashSet<>();
 
@@ -47,7 +47,7 @@ final class BrokerAndTopicWatcher {
       ControllerStateMachine controller,
       KafkaClusterZnodeReader reader,
       Supplier<Map<String, TopicImage>> visibleTopics,
-      Consumer<ClusterDelta> publishConfigs,
+      Consumer<ClusterMetadataDelta> publishConfigs,
       Consumer<ControllerEventEffects> outputHandler) {
     this.controller = controller;
     this.reader = reader;
@@ -158,7 +158,7 @@ final class BrokerAndTopicWatcher {
 
   /** Removes the config of a deleted topic from the cluster metadata. */
   void removeTopicConfig(String topic) {
-    ClusterDelta config = new ClusterDelta();
+    ClusterMetadataDelta config = new ClusterMetadataDelta();
     config.putTopicConfig(topic, Map.of());
     publishConfigs.accept(config);
   }
@@ -180,7 +180,7 @@ final class BrokerAndTopicWatcher {
   }
 
   /** Reads the given topics for the initial load. */
-  void readAll(Set<String> names, Consumer<List<TopicStateFromZk>> done) {
+  void readAll(Set<String> names, Consumer<List<TopicAssignmentAndPartitionStates>> done) {
     read(names, found -> reader.topics(names, visibleTopics.get(), found), done);
   }
 
@@ -191,9 +191,9 @@ final class BrokerAndTopicWatcher {
    */
   private void read(
       Set<String> names,
-      Consumer<Consumer<List<TopicStateFromZk>>> topicReader,
-      Consumer<List<TopicStateFromZk>> done) {
-    List<TopicStateFromZk> found = new ArrayList<>();
+      Consumer<Consumer<List<TopicAssignmentAndPartitionStates>>> topicReader,
+      Consumer<List<TopicAssignmentAndPartitionStates>> done) {
+    List<TopicAssignmentAndPartitionStates> found = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(
             next ->

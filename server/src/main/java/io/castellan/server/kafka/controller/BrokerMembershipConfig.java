@@ -8,7 +8,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import java.util.List;
 
 /**
@@ -18,7 +18,8 @@ import java.util.List;
  * @param format the znode format for the configured inter-broker protocol version
  * @param jmxPort the port of the JMX agent, or -1 for none
  */
-public record BrokerMembershipConfig(BrokerConfig config, KafkaZnodeVersions format, int jmxPort) {
+public record BrokerMembershipConfig(
+    BrokerConfig config, KafkaZnodeSchemaVersions format, int jmxPort) {
   private static final int MAX_RESPONSE_BYTES = 100 * 1024 * 1024;
 
   /**
@@ -27,7 +28,7 @@ public record BrokerMembershipConfig(BrokerConfig config, KafkaZnodeVersions for
   public static BrokerMembershipConfig of(BrokerConfig config) {
     return new BrokerMembershipConfig(
         config,
-        KafkaZnodeVersions.of(config.controller().interBrokerVersion()),
+        KafkaZnodeSchemaVersions.of(config.controller().interBrokerVersion()),
         Integer.getInteger("com.sun.management.jmxremote.port", -1));
   }
 

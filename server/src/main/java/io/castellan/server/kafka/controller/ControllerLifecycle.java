@@ -4,10 +4,10 @@ import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.kafka.controller.core.ControllerConfig;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.UuidGenerator;
 import io.castellan.server.lane.Lane;
@@ -25,7 +25,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
 
   private final BrokerMembershipConfig membershipConfig;
-  private final KafkaZnodeVersions format;
+  private final KafkaZnodeSchemaVersions format;
   private final RetryingZkClient znodes;
   private final LocalBrokerChannel localBroker;
   private final PartitionReplicationStats stats;
@@ -33,7 +33,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   private final Lane lane;
   private final Runnable onFenced;
   private volatile int lastEpoch;
-  private @Nullable ControllerDriver driver;
+  private @Nullable ControllerStateMachineRunner driver;
   private boolean closed;
 
   /**
@@ -43,7 +43,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
    */
   public ControllerLifecycle(
       BrokerMembershipConfig membershipConfig,
-      KafkaZnodeVersions format,
+      KafkaZnodeSchemaVersions format,
       RetryingZkClient znodes,
       LocalBrokerChannel localBroker,
       PartitionReplicationStats stats,
@@ -64,7 +64,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
    * Returns the object that runs the controller state machine, or null if this broker is not the
    * controller.
    */
-  public @Nullable ControllerDriver driver() {
+  public @Nullable ControllerStateMachineRunner driver() {
     return driver;
   }
 
@@ -96,8 +96,8 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
                 this::isUncleanElectionEnabled,
                 (topic, replicas) -> MinIsrResolver.resolve(localBroker.image(), topic, replicas),
                 UuidGenerator::next));
-    ControllerDriver newDriver =
-        new ControllerDriver(
+    ControllerStateMachineRunner newDriver =
+        new ControllerStateMachineRunner(
             controller,
             znodes,
             fencedWriter(epoch, epochVersion),
@@ -162,7 +162,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   @Override
   public void onOtherControllerElected(int otherBrokerId) {
     log.info("Active controller is broker {}", otherBrokerId);
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.setController(otherBrokerId);
     localBroker.publishNow(delta);
   }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.controller;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerZnodeWrite;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.data.PartitionListZnodeFormat;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.kafka.zk.data.ReassignmentZnode;
@@ -64,13 +64,13 @@ final class ControllerZkWriter {
 
   private final RetryingZkClient znodes;
   private final FencedZkWriter fencedWriter;
-  private final KafkaZnodeVersions format;
+  private final KafkaZnodeSchemaVersions format;
   private final ResultListener listener;
 
   ControllerZkWriter(
       RetryingZkClient znodes,
       FencedZkWriter fencedWriter,
-      KafkaZnodeVersions format,
+      KafkaZnodeSchemaVersions format,
       ResultListener listener) {
     this.znodes = znodes;
     this.fencedWriter = fencedWriter;

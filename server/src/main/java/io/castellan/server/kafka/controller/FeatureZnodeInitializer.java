@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.zk.data.FeatureZnode;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.zk.protocol.CreateMode;
@@ -21,7 +21,7 @@ final class FeatureZnodeInitializer {
 
   private FeatureZnodeInitializer() {}
 
-  static void run(RetryingZkClient znodes, KafkaZnodeVersions format, Runnable done) {
+  static void run(RetryingZkClient znodes, KafkaZnodeSchemaVersions format, Runnable done) {
     boolean enabled = format.featureVersion() > 0;
     znodes.read(
         FeatureZnode.PATH,

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.controller;
 import io.castellan.server.kafka.zk.data.ControllerEpochZnode;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.zkclient.ZkMultiOperation;
-import io.castellan.server.zkclient.ZkResult;
+import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.ErrorResult;
 import io.castellan.zk.protocol.message.Multi;
@@ -38,7 +38,7 @@ final class FencedZkWriter {
    *
    * @param done receives the results of the writes, excluding the result of the epoch check
    */
-  void write(List<ZkMultiOperation> writes, Consumer<ZkResult<List<MultiResult>>> done) {
+  void write(List<ZkMultiOperation> writes, Consumer<ZkOperationResult<List<MultiResult>>> done) {
     List<ZkMultiOperation> fenced = new ArrayList<>(writes.size() + 1);
     fenced.add(new ZkMultiOperation.CheckVersion(ControllerEpochZnode.PATH, epochVersion));
     fenced.addAll(writes);
@@ -50,7 +50,7 @@ final class FencedZkWriter {
           } else {
             Multi.Response response = result.value();
             done.accept(
-                new ZkResult<>(
+                new ZkOperationResult<>(
                     result.error(),
                     response == null
                         ? null
@@ -59,7 +59,7 @@ final class FencedZkWriter {
         });
   }
 
-  private static boolean isFenced(ZkResult<Multi.Response> result) {
+  private static boolean isFenced(ZkOperationResult<Multi.Response> result) {
     Multi.Response response = result.value();
     return !result.isOk()
         && response != null

@@ -6,9 +6,9 @@ import io.castellan.server.kafka.controller.channel.ControllerChannelManager.Res
 import io.castellan.server.kafka.controller.core.ControllerEventEffects;
 import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public final class LocalBrokerChannel {
   private final int brokerId;
   private final ReplicaStateChangeApplier replicas;
   private final Supplier<ClusterImage> image;
-  private final Consumer<ClusterDelta> publish;
+  private final Consumer<ClusterMetadataDelta> publish;
   private final Executor lane;
   private final ArrayDeque<PendingUpdate> pendingUpdates = new ArrayDeque<>();
 
@@ -46,11 +46,11 @@ public final class LocalBrokerChannel {
 
   /** A metadata change and the number of local replicas that have not applied it yet. */
   private static final class PendingUpdate {
-    private final ClusterDelta delta;
+    private final ClusterMetadataDelta delta;
     private final ResponseListener listener;
     private int pendingReplicas;
 
-    PendingUpdate(ClusterDelta delta, ResponseListener listener, int pendingReplicas) {
+    PendingUpdate(ClusterMetadataDelta delta, ResponseListener listener, int pendingReplicas) {
       this.delta = delta;
       this.listener = listener;
       this.pendingReplicas = pendingReplicas;
@@ -70,7 +70,7 @@ public final class LocalBrokerChannel {
       int brokerId,
       ReplicaStateChangeApplier replicas,
       Supplier<ClusterImage> image,
-      Consumer<ClusterDelta> publish,
+      Consumer<ClusterMetadataDelta> publish,
       Executor lane) {
     this.brokerId = brokerId;
     this.replicas = replicas;
@@ -92,7 +92,7 @@ public final class LocalBrokerChannel {
    * Makes a metadata change visible on this broker immediately. It overtakes the queued metadata
    * changes, which wait until the local replicas have applied their LeaderAndIsr updates.
    */
-  void publishNow(ClusterDelta delta) {
+  void publishNow(ClusterMetadataDelta delta) {
     publish.accept(delta);
   }
 
@@ -103,7 +103,7 @@ public final class LocalBrokerChannel {
   void applyAndPublish(ControllerEventEffects output, ResponseListener listener) {
     List<LeaderAndIsrUpdate> localStates =
         output.leaderAndIsrUpdates().getOrDefault(brokerId, List.of());
-    ClusterDelta delta = output.delta();
+    ClusterMetadataDelta delta = output.delta();
     PendingUpdate last = pendingUpdates.peekLast();
     if (localStates.isEmpty() && last != null) {
       // Merge this metadata change into the last queued one, so that the queue does not grow while
@@ -175,8 +175,8 @@ public final class LocalBrokerChannel {
     publishReady();
   }
 
-  private LeaderAndIsrState leaderAndIsr(LeaderAndIsrUpdate state) {
-    return new LeaderAndIsrState(
+  private LeaderAndIsrPartitionState leaderAndIsr(LeaderAndIsrUpdate state) {
+    return new LeaderAndIsrPartitionState(
         state.topicPartition(),
         state.topicId(),
         state.state().leader(),

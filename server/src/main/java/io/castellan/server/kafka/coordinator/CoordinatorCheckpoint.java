@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.coordinator;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.derived.CheckpointKeyValueStore;
 import io.castellan.server.derived.DiskBackedByteArrayMap;
-import io.castellan.server.derived.RebuildableKeyValueStore;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -16,12 +16,12 @@ final class CoordinatorCheckpoint {
   /** Returned by {@link #restore} if the checkpoint was rewritten during the read. */
   static final long TORN = -1;
 
-  /** The size of a checkpoint header: a {@link LogPrefixFingerprint} and a block count. */
+  /** The size of a checkpoint header: a {@link CoordinatorLogOffsetAndEpoch} and a block count. */
   private static final int HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
 
   private final int partition;
   private final CoordinatorLog log;
-  private final RebuildableKeyValueStore store;
+  private final CheckpointKeyValueStore store;
   private final byte[] name;
   private final DiskBackedByteArrayMap headers;
   private final DiskBackedByteArrayMap blocks;
@@ -30,10 +30,10 @@ final class CoordinatorCheckpoint {
    * A checkpoint's header: the fingerprint of the part of the log that it covers, and its number of
    * blocks.
    */
-  private record Header(LogPrefixFingerprint prefix, int blockCount) {}
+  private record Header(CoordinatorLogOffsetAndEpoch prefix, int blockCount) {}
 
   CoordinatorCheckpoint(
-      String topic, int partition, CoordinatorLog log, RebuildableKeyValueStore store) {
+      String topic, int partition, CoordinatorLog log, CheckpointKeyValueStore store) {
     String name = topic + "-" + partition;
     this.partition = partition;
     this.log = log;
@@ -60,7 +60,7 @@ final class CoordinatorCheckpoint {
       if (block == null) {
         return TORN;
       }
-      LatestRecordsByKey.read(block, sink);
+      CompactedCoordinatorRecords.read(block, sink);
     }
     return Arrays.equals(header, headers.get(name)) ? validHeader.prefix.offset() : TORN;
   }
@@ -85,12 +85,12 @@ final class CoordinatorCheckpoint {
    * Rewrites the checkpoint with the latest record of each key. The checkpoint covers the log up to
    * {@code offset}, and may also contain some records beyond it.
    */
-  void write(LatestRecordsByKey latest, long offset) {
+  void write(CompactedCoordinatorRecords latest, long offset) {
     // Remove the header first, so that concurrent readers can tell that the checkpoint is being
     // rewritten.
     headers.remove(name);
     blocks.clear();
-    LogPrefixFingerprint prefix = log.prefix(partition, offset);
+    CoordinatorLogOffsetAndEpoch prefix = log.prefix(partition, offset);
     if (prefix != null) {
       int[] count = {0};
       latest.forEachBlock(block -> blocks.put(key(count[0]++), block));
@@ -109,15 +109,15 @@ final class CoordinatorCheckpoint {
       return null;
     }
     ByteBuffer in = ByteBuffer.wrap(header);
-    LogPrefixFingerprint prefix =
-        new LogPrefixFingerprint(
+    CoordinatorLogOffsetAndEpoch prefix =
+        new CoordinatorLogOffsetAndEpoch(
             new Uuid(in.getLong(), in.getLong()), in.getLong(), in.getInt(), in.getLong());
     return prefix.equals(log.prefix(partition, prefix.offset()))
         ? new Header(prefix, in.getInt())
         : null;
   }
 
-  private static byte[] encodeHeader(LogPrefixFingerprint prefix, int blockCount) {
+  private static byte[] encodeHeader(CoordinatorLogOffsetAndEpoch prefix, int blockCount) {
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(prefix.topicId().mostSignificantBits())
         .putLong(prefix.topicId().leastSignificantBits())

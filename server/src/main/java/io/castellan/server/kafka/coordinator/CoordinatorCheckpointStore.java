@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.coordinator;
 
-import io.castellan.server.derived.RebuildableKeyValueStore;
-import io.castellan.server.derived.RebuildableKeyValueStoreFactory;
+import io.castellan.server.derived.CheckpointKeyValueStore;
+import io.castellan.server.derived.CheckpointKeyValueStoreFactory;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
    * Holds the checkpoint file's key-value store once the file is open. This map has at most one
    * entry. It is a concurrent map because several threads may try to open the file at once.
    */
-  private final Map<Path, RebuildableKeyValueStore> openStore = new ConcurrentHashMap<>();
+  private final Map<Path, CheckpointKeyValueStore> openStore = new ConcurrentHashMap<>();
 
   /**
    * The partitions whose checkpoint was found not to match the log and must still be invalidated.
@@ -171,9 +171,9 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
     }
     long startNanos = System.nanoTime();
     try {
-      LatestRecordsByKey latest = new LatestRecordsByKey(MAX_BYTES, () -> closed);
+      CompactedCoordinatorRecords latest = new CompactedCoordinatorRecords(MAX_BYTES, () -> closed);
       long from = fileExists() ? restoreOrInvalidate(checkpointFor(partition), latest) : 0;
-      LatestRecordsByKey.ReadProgress progress = latest.readLog(shardLog, partition, from);
+      CompactedCoordinatorRecords.ReadProgress progress = latest.readLog(shardLog, partition, from);
       long savingsShortfall =
           from > 0 ? 0 : minRecordsSaved - (progress.recordCount() - latest.count());
       if (savingsShortfall <= 0 && progress.offset() > from) {
@@ -206,7 +206,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   }
 
   private static long restoreOrInvalidate(
-      CoordinatorCheckpoint checkpoint, LatestRecordsByKey latest) {
+      CoordinatorCheckpoint checkpoint, CompactedCoordinatorRecords latest) {
     long from = checkpoint.restore(latest);
     if (from == CoordinatorCheckpoint.TORN) {
       // Only this thread writes checkpoints, so a missing block cannot be due to a concurrent
@@ -224,18 +224,18 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
    * store, to avoid loading the store's many classes needlessly.
    */
   private boolean fileExists() {
-    return !openStore.isEmpty() || RebuildableKeyValueStoreFactory.exists(file);
+    return !openStore.isEmpty() || CheckpointKeyValueStoreFactory.exists(file);
   }
 
   private CoordinatorCheckpoint checkpointFor(int partition) {
-    RebuildableKeyValueStore store =
+    CheckpointKeyValueStore store =
         openStore.computeIfAbsent(
             file,
             path -> {
               if (closed) {
                 throw new IllegalStateException("The coordinator checkpoint store is closed");
               }
-              return RebuildableKeyValueStoreFactory.open(path);
+              return CheckpointKeyValueStoreFactory.open(path);
             });
     return new CoordinatorCheckpoint(topic, partition, shardLog, store);
   }
@@ -262,7 +262,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
     close();
     try {
       // Delete the checkpoint file, or the next start would fail on it as well.
-      RebuildableKeyValueStoreFactory.delete(file);
+      CheckpointKeyValueStoreFactory.delete(file);
     } catch (UncheckedIOException deleteFailure) {
       log.warn(
           "Failed to delete the coordinator checkpoint file {}; it is safe to delete manually",
@@ -274,7 +274,7 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    RebuildableKeyValueStore store = openStore.remove(file);
+    CheckpointKeyValueStore store = openStore.remove(file);
     if (store != null) {
       try {
         store.close();

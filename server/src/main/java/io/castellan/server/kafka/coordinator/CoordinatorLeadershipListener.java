@@ -2,7 +2,7 @@ package io.castellan.server.kafka.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -33,7 +33,7 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
   }
 
   @Override
-  public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState state) {
+  public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrPartitionState state) {
     CompletionStage<ErrorCode> done = partitions.becomeLeaderOrFollower(state);
     CoordinatorRuntime<?> runtime = runtimesByTopic.get(state.topicPartition().topic());
     if (runtime == null) {

@@ -59,5 +59,5 @@ public interface CoordinatorLog {
    *
    * @param offset at most the log end offset
    */
-  @Nullable LogPrefixFingerprint prefix(int partition, long offset);
+  @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset);
 }

@@ -71,7 +71,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   /** An operation on a shard. */
   public interface Task<S> {
     /** Runs the operation on the shard's lane. */
-    void run(S shard, long nowMs, CoordinatorEffects out);
+    void run(S shard, long nowMs, CoordinatorRecordsAndResponses out);
   }
 
   private record Marker(long producerId, long offset, boolean committed) {}
@@ -203,7 +203,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       PartitionContext context, CoordinatorLoadResult<S> loadResult, ErrorCode outcome) {
     S shard = loadResult.shard();
     CoordinatorLoader logLoader = loadResult.loader();
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     if (outcome != ErrorCode.NONE || !tryInitialize(context, loadResult, out)) {
       scheduleReload(context, outcome);
       return;
@@ -288,7 +288,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    * load attempt.
    */
   private boolean tryInitialize(
-      PartitionContext context, CoordinatorLoadResult<S> loadResult, CoordinatorEffects out) {
+      PartitionContext context,
+      CoordinatorLoadResult<S> loadResult,
+      CoordinatorRecordsAndResponses out) {
     try {
       loadResult
           .shard()
@@ -321,7 +323,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       return;
     }
     context.shard = null;
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.onUnloaded(now(context), out);
     out.responses().forEach(Runnable::run);
   }
@@ -453,13 +455,13 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           context.loading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR);
       return;
     }
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     task.run(shard, now(context), out);
     applyEffects(context, shard, out);
     scheduleTimer(context);
   }
 
-  private void applyEffects(PartitionContext context, S shard, CoordinatorEffects out) {
+  private void applyEffects(PartitionContext context, S shard, CoordinatorRecordsAndResponses out) {
     List<Runnable> responses = out.responses();
     if (responses.size() > MAX_INLINE_RESPONSES && context.lane.isRunningInline()) {
       // This task is running inline on the caller's thread, and sending many responses there would
@@ -469,7 +471,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     } else {
       responses.forEach(Runnable::run);
     }
-    for (CoordinatorEffects.Append append : out.appends()) {
+    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
       if (context.shard != shard) {
         // The shard has been unloaded, so fail its append instead of writing it.
         context.lane.execute(
@@ -499,8 +501,11 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void onAppended(
-      PartitionContext context, S shard, CoordinatorEffects.Append append, ErrorCode outcome) {
-    CoordinatorEffects next = new CoordinatorEffects();
+      PartitionContext context,
+      S shard,
+      CoordinatorRecordsAndResponses.Append append,
+      ErrorCode outcome) {
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     append.whenCommitted().onCommitted(outcome, now(context), next);
     applyEffects(context, shard, next);
     scheduleTimer(context);
@@ -513,10 +518,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    */
   private static void onWritten(
       PendingTransactionalRecords open,
-      CoordinatorEffects.Append append,
+      CoordinatorRecordsAndResponses.Append append,
       long firstOffset,
       long writtenMs) {
-    CoordinatorEffects.Producer producer = append.producer();
+    CoordinatorRecordsAndResponses.Producer producer = append.producer();
     if (producer == null && open.isEmpty()) {
       return;
     }
@@ -530,7 +535,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     }
   }
 
-  private ByteBuf encode(CoordinatorEffects.Append append, long nowMs) {
+  private ByteBuf encode(CoordinatorRecordsAndResponses.Append append, long nowMs) {
     ByteBuf out = PooledByteBufAllocator.DEFAULT.ioBuffer(INITIAL_BATCH_BYTES);
     try {
       return encode(append, nowMs, out, compression);
@@ -540,9 +545,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private static ByteBuf encode(
-      CoordinatorEffects.Append append, long nowMs, ByteBuf out, Compression codec) {
+      CoordinatorRecordsAndResponses.Append append, long nowMs, ByteBuf out, Compression codec) {
     RecordBatchBuilder batch = new RecordBatchBuilder(out).compression(codec);
-    CoordinatorEffects.Producer producer = append.producer();
+    CoordinatorRecordsAndResponses.Producer producer = append.producer();
     if (producer != null) {
       batch.producer(producer.id(), producer.epoch(), RecordBatch.NO_SEQUENCE, true);
     }
@@ -575,7 +580,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       reloadAfterClockJump(context);
       return;
     }
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.onTime(now(context), out);
     applyEffects(context, shard, out);
     scheduleTimer(context);

@@ -38,7 +38,10 @@ public interface CoordinatorShard {
    * @param pending a live view of the keys written by open transactions
    */
   void onLoaded(
-      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out);
+      int leaderEpoch,
+      OpenTransactionRecordKeys pending,
+      long nowMs,
+      CoordinatorRecordsAndResponses out);
 
   /** Called after the records of a committed transaction have been {@link #replay replayed}. */
   void onTransactionCommitted(long nowMs);
@@ -47,7 +50,7 @@ public interface CoordinatorShard {
    * Called when the shard is unloaded, usually after a leader change. Must fail all waiting
    * requests.
    */
-  void onUnloaded(long nowMs, CoordinatorEffects out);
+  void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out);
 
   /**
    * Returns the time at which {@link #onTime} must next be called; {@link Long#MAX_VALUE} for
@@ -56,5 +59,5 @@ public interface CoordinatorShard {
   long wakeAtMs();
 
   /** Processes the deadlines that have passed. */
-  void onTime(long nowMs, CoordinatorEffects out);
+  void onTime(long nowMs, CoordinatorRecordsAndResponses out);
 }

@@ -153,7 +153,7 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
   }
 
   @Override
-  public @Nullable LogPrefixFingerprint prefix(int partition, long offset) {
+  public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
     HostedPartitionHandle handle = partitions.find(topic, partition);
     Uuid topicId = handle == null ? null : handle.topicId();
     if (handle == null || topicId == null || topicId.isZero()) {
@@ -164,7 +164,7 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
             || offset > view.logEndOffset()
             || offset < view.cleanerOffset()
         ? null
-        : new LogPrefixFingerprint(
+        : new CoordinatorLogOffsetAndEpoch(
             topicId, view.logStartOffset(), view.leaderEpochForOffset(offset - 1), offset);
   }
 

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
@@ -107,7 +107,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       GroupAction<G> action,
       Consumer<ErrorCode> onError,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     GroupAndCommittedOffsets existing = groups.get(groupId);
     if (existing != null && type.isInstance(existing.group)) {
       action.run(type.cast(existing.group));
@@ -164,7 +164,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       CommitOffsetsRequest request,
       Consumer<List<ErrorCode>> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     commits.commit(groupId, request, callback, nowMs, out);
   }
 
@@ -202,7 +202,10 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   /** Deletes a group; see {@link GroupDeletionManager#deleteGroup}. */
   public void deleteGroup(
-      String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+      String groupId,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     deletions.deleteGroup(groupId, callback, nowMs, out);
   }
 
@@ -212,17 +215,18 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Collection<TopicPartition> partitions,
       Consumer<OffsetDeleteResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     deletions.deleteOffsets(groupId, partitions, callback, nowMs, out);
   }
 
   /** Deletes the committed offsets of deleted partitions. */
-  public void onPartitionsDeleted(Collection<TopicPartition> partitions, CoordinatorEffects out) {
+  public void onPartitionsDeleted(
+      Collection<TopicPartition> partitions, CoordinatorRecordsAndResponses out) {
     deletions.onPartitionsDeleted(partitions, out);
   }
 
   /** Removes all group state for deleted topics, except committed offsets. */
-  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
+  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorRecordsAndResponses out) {
     deletions.onTopicsDeleted(topics, nowMs, out);
   }
 
@@ -254,7 +258,10 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch, OpenTransactionRecordKeys pendingKeys, long nowMs, CoordinatorEffects out) {
+      int leaderEpoch,
+      OpenTransactionRecordKeys pendingKeys,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     pending.track(pendingKeys);
     replayer.finish(nowMs, out);
     groups.all().forEach(groups::schedule);
@@ -267,7 +274,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onUnloaded(long nowMs, CoordinatorEffects out) {
+  public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
     for (GroupAndCommittedOffsets entry : groups.all()) {
       entry.group.close(ErrorCode.NOT_COORDINATOR, nowMs, out);
     }
@@ -284,7 +291,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorEffects out) {
+  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
     groups.onTime(nowMs, out);
     metadataBudget.update();
     if (nextRetentionCheckMs <= nowMs) {

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.group;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -53,7 +53,10 @@ final class GroupDeletionManager {
    *     GROUP_ID_NOT_FOUND}, {@code NON_EMPTY_GROUP}, or the append error
    */
   void deleteGroup(
-      String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+      String groupId,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry == null) {
       out.respond(callback, ErrorCode.GROUP_ID_NOT_FOUND);
@@ -82,7 +85,7 @@ final class GroupDeletionManager {
       GroupAndCommittedOffsets entry,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     String groupId = entry.group.id();
     Set<TopicPartition> toDelete = new HashSet<>(entry.offsets.keySet());
     pending.find((id, partition) -> id.equals(groupId)).values().forEach(toDelete::addAll);
@@ -120,7 +123,7 @@ final class GroupDeletionManager {
       Collection<TopicPartition> partitions,
       Consumer<OffsetDeleteResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry == null) {
       ErrorCode error =
@@ -175,7 +178,8 @@ final class GroupDeletionManager {
         out);
   }
 
-  private void maybeDeleteEmptyClassicGroup(String groupId, long nowMs, CoordinatorEffects out) {
+  private void maybeDeleteEmptyClassicGroup(
+      String groupId, long nowMs, CoordinatorRecordsAndResponses out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null
         && entry.group.kind() == GroupKind.CLASSIC
@@ -200,9 +204,9 @@ final class GroupDeletionManager {
    */
   private static void appendThen(
       List<CoordinatorRecord> records,
-      CoordinatorEffects.CommitCallback callback,
+      CoordinatorRecordsAndResponses.CommitCallback callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (records.isEmpty()) {
       callback.onCommitted(ErrorCode.NONE, nowMs, out);
     } else {
@@ -211,7 +215,7 @@ final class GroupDeletionManager {
   }
 
   /** Removes all group state for deleted topics, except committed offsets. */
-  void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {
+  void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorRecordsAndResponses out) {
     for (GroupAndCommittedOffsets entry : groups.all()) {
       entry.group.onTopicsDeleted(topics, nowMs, out);
       groups.schedule(entry);
@@ -219,7 +223,8 @@ final class GroupDeletionManager {
   }
 
   /** Deletes the committed offsets of deleted partitions. */
-  void onPartitionsDeleted(Collection<TopicPartition> partitions, CoordinatorEffects out) {
+  void onPartitionsDeleted(
+      Collection<TopicPartition> partitions, CoordinatorRecordsAndResponses out) {
     Set<TopicPartition> deleted = Set.copyOf(partitions);
     Map<String, List<TopicPartition>> pendingByGroup =
         pending.find((id, partition) -> deleted.contains(partition));
@@ -240,7 +245,7 @@ final class GroupDeletionManager {
    * Deletes expired offsets, and then groups with no members and no offsets. An offset with a
    * pending transactional commit does not expire.
    */
-  void cleanupExpiredOffsets(long nowMs, CoordinatorEffects out) {
+  void cleanupExpiredOffsets(long nowMs, CoordinatorRecordsAndResponses out) {
     Map<String, List<TopicPartition>> pendingByGroup = pending.find((id, partition) -> true);
     for (GroupAndCommittedOffsets entry : groups.all()) {
       List<TopicPartition> expired = entry.expiredOffsets(options.offsetsRetentionMs(), nowMs);
@@ -261,7 +266,7 @@ final class GroupDeletionManager {
       GroupAndCommittedOffsets entry,
       List<TopicPartition> expired,
       DeletionCallback callback,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (!expired.isEmpty()) {
       deleteOffsetsThen(
           entry.group.id(),
@@ -284,11 +289,11 @@ final class GroupDeletionManager {
 
   /** Runs after the offsets have been deleted. */
   private interface DeletionCallback {
-    void onDeleted(long nowMs, CoordinatorEffects next);
+    void onDeleted(long nowMs, CoordinatorRecordsAndResponses next);
   }
 
   private void deleteOffsetsOfDeletedTopics(
-      String groupId, Collection<TopicPartition> partitions, CoordinatorEffects out) {
+      String groupId, Collection<TopicPartition> partitions, CoordinatorRecordsAndResponses out) {
     if (!partitions.isEmpty()) {
       deleteOffsetsThen(
           groupId,
@@ -312,7 +317,7 @@ final class GroupDeletionManager {
       String groupId,
       Collection<TopicPartition> partitions,
       DeletionCallback callback,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     out.append(
         tombstones(groupId, partitions),
         (error, laterMs, next) -> {
@@ -335,7 +340,7 @@ final class GroupDeletionManager {
   }
 
   private void deleteGroupIfUnused(
-      GroupAndCommittedOffsets entry, long nowMs, CoordinatorEffects out) {
+      GroupAndCommittedOffsets entry, long nowMs, CoordinatorRecordsAndResponses out) {
     if (entry.isUnused() && groups.remove(entry)) {
       entry.group.close(ErrorCode.UNKNOWN_MEMBER_ID, nowMs, out);
       List<CoordinatorRecord> tombstones = entry.group.tombstones();

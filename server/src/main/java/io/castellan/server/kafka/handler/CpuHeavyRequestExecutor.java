@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.concurrent.Executor;
@@ -35,7 +35,7 @@ public final class CpuHeavyRequestExecutor {
    * entries, and otherwise on the calling thread.
    */
   public static void run(
-      long entries, RequestContext context, KafkaResponder<?> responder, Runnable work) {
+      long entries, RequestContext context, KafkaRequestResponder<?> responder, Runnable work) {
     if (entries < OFFLOAD_MIN_ENTRIES) {
       work.run();
       return;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -22,7 +22,7 @@ public final class DiskReadExecutor {
 
   /** Computes the response on a disk thread and sends it. */
   public <R extends Record> void respondAsync(
-      RequestContext context, KafkaResponder<R> responder, Supplier<R> work) {
+      RequestContext context, KafkaRequestResponder<R> responder, Supplier<R> work) {
     executor.execute(
         () -> {
           R response;

@@ -123,7 +123,8 @@ final class LogSegments {
   /**
    * Swaps a compacted segment in for its sources with three renames: {@code .cleaned} to {@code
    * .swap}, the sources to {@code .deleted}, and {@code .swap} to the final name. A crash before
-   * the first rename keeps the sources; after it, {@link SegmentFileCleanup} completes the swap.
+   * the first rename keeps the sources; after it, {@link TempSegmentFileCleaner} completes the
+   * swap.
    *
    * @return false, with nothing changed, unless the sources are still consecutive closed segments
    *     of this list

@@ -61,7 +61,7 @@ public final class PartitionLog {
   private final ProducerStateManager producers;
   private final Path directory;
   private final LeaderEpochFileCache epochs;
-  private final AbortedTxnIndexManifest txnIndexes;
+  private final TxnIndexListFile txnIndexes;
   private final LogSegments segments;
   private final PartitionLogFlusher flusher;
   private final TxnVerificationState guards = new TxnVerificationState();

@@ -93,7 +93,7 @@ final class PartitionLogFlusher {
   }
 
   void onTruncate(long endOffset) {
-    MidSegmentRecoveryPointFile.delete(directory);
+    ActiveSegmentRecoveryCheckpoint.delete(directory);
     markedSegment = -1;
     recoveryPoint = Math.min(recoveryPoint, endOffset);
     // A background fsync that is already running does not cover records appended after this
@@ -122,7 +122,7 @@ final class PartitionLogFlusher {
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();
-      new MidSegmentRecoveryPointFile(
+      new ActiveSegmentRecoveryCheckpoint(
               endOffset, epochs.entriesBefore(endOffset), List.copyOf(producers.all()))
           .write(directory, HostCrashDetector.currentBootId());
       return true;

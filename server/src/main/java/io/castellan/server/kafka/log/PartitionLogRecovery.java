@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Loads a partition directory after any kind of shutdown. It cleans up leftover files and, after an
  * unclean shutdown, scans the unflushed batches to rebuild the indexes, leader epochs and producer
  * state. After a process crash without a reboot, usually only the batches after the {@link
- * MidSegmentRecoveryPointFile} are scanned.
+ * ActiveSegmentRecoveryCheckpoint} are scanned.
  *
  * <p>A torn batch at the end of the log is normal after a crash and is truncated with a warning.
  * Zeroed pages at or after the recovery point indicate a power loss; the log is truncated there and
@@ -91,7 +91,7 @@ public final class PartitionLogRecovery {
       Path directory,
       List<LogSegment> segments,
       LeaderEpochFileCache epochs,
-      AbortedTxnIndexManifest txnIndexes,
+      TxnIndexListFile txnIndexes,
       ProducerStateManager producers,
       long logStartOffset,
       long logEndOffset,
@@ -106,14 +106,14 @@ public final class PartitionLogRecovery {
   private final long nowMs;
   private final List<LogSegment> segments = new ArrayList<>();
   private final LeaderEpochFileCache epochs;
-  private final AbortedTxnIndexManifest txnIndexes;
+  private final TxnIndexListFile txnIndexes;
 
   /** The producer state at the log end offset, or null if recovery did not scan up to there. */
   private @Nullable ProducerStateManager producersAtEnd;
 
   /**
-   * Whether recovery resumed from the offset and state saved in {@link MidSegmentRecoveryPointFile}
-   * instead of scanning the whole segment.
+   * Whether recovery resumed from the offset and state saved in {@link
+   * ActiveSegmentRecoveryCheckpoint} instead of scanning the whole segment.
    */
   private boolean resumedFromMark;
 
@@ -134,7 +134,7 @@ public final class PartitionLogRecovery {
     this.progress = progress;
     this.nowMs = nowMs;
     this.epochs = LeaderEpochFileCache.open(directory);
-    this.txnIndexes = AbortedTxnIndexManifest.read(directory);
+    this.txnIndexes = TxnIndexListFile.read(directory);
   }
 
   /**
@@ -172,7 +172,7 @@ public final class PartitionLogRecovery {
         directory,
         List.of(LogSegment.ofNewLog(directory, nowMs)),
         LeaderEpochFileCache.empty(directory),
-        AbortedTxnIndexManifest.empty(directory),
+        TxnIndexListFile.empty(directory),
         new ProducerStateManager(topicPartition.toString()),
         0,
         0,
@@ -181,7 +181,7 @@ public final class PartitionLogRecovery {
   }
 
   private LoadedLog run() {
-    for (Path file : SegmentFileCleanup.cleanUpAndListLogFiles(directory)) {
+    for (Path file : TempSegmentFileCleaner.cleanUpAndListLogFiles(directory)) {
       Long baseOffset = SegmentFiles.offsetOf(file.getFileName().toString());
       if (baseOffset != null) {
         segments.add(LogSegment.open(file, baseOffset, nowMs));
@@ -390,17 +390,17 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Scans the active segment from the offset saved in {@link MidSegmentRecoveryPointFile}, provided
-   * the host has not rebooted since that file was written. Returns the log end offset, or -1 if the
-   * file is missing or unusable.
+   * Scans the active segment from the offset saved in {@link ActiveSegmentRecoveryCheckpoint},
+   * provided the host has not rebooted since that file was written. Returns the log end offset, or
+   * -1 if the file is missing or unusable.
    */
   private long recoverFromMark() {
     int last = segments.size() - 1;
     LogSegment active = segments.get(last);
-    MidSegmentRecoveryPointFile mark =
+    ActiveSegmentRecoveryCheckpoint mark =
         checkpoints.hostCrashed
             ? null
-            : MidSegmentRecoveryPointFile.read(directory, HostCrashDetector.currentBootId());
+            : ActiveSegmentRecoveryCheckpoint.read(directory, HostCrashDetector.currentBootId());
     int position = mark == null ? -1 : positionOf(mark, active);
     if (mark == null || position < 0) {
       return -1;
@@ -424,7 +424,7 @@ public final class PartitionLogRecovery {
    * is stale. It is stale if, for example, Apache Kafka has since truncated the log and appended
    * records of a later epoch.
    */
-  private int positionOf(MidSegmentRecoveryPointFile mark, LogSegment active) {
+  private int positionOf(ActiveSegmentRecoveryCheckpoint mark, LogSegment active) {
     SegmentIndexes indexes = active.indexes();
     if (mark.offset() <= active.baseOffset()
         || !active.hasFiles()
@@ -612,7 +612,7 @@ public final class PartitionLogRecovery {
     // log without a checkpointed recovery point is new, so none of it counts as fsynced.
     boolean unflushed = !badOffsets && end >= checkpoints.recoveryPoint;
     boolean lostToPowerFailure =
-        unflushed && PowerLossZeroPageDetector.hasLostPages(segment, validBytes);
+        unflushed && UnflushedPageLossDetector.hasLostPages(segment, validBytes);
     Path nextValidFile = null;
     // If a power loss zeroed pages of this batch, the rest of the log is discarded anyway. In that
     // case skip the search for a later valid batch, which is slow in a preallocated file.
@@ -633,7 +633,7 @@ public final class PartitionLogRecovery {
         unflushed
             && partialBatch
             && !segment.path().equals(nextValidFile)
-            && PowerLossZeroPageDetector.isPartialBatch(segment, validBytes);
+            && UnflushedPageLossDetector.isPartialBatch(segment, validBytes);
     if (nextValidFile != null && !lostToPowerFailure) {
       throw StorageException.corrupt(
           segment.path(),

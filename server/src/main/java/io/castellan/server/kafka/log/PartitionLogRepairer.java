@@ -69,7 +69,7 @@ final class PartitionLogRepairer {
           "directory={}",
           directory);
     }
-    MidSegmentRecoveryPointFile.delete(directory);
+    ActiveSegmentRecoveryCheckpoint.delete(directory);
 
     LogSegment active = segments.active();
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {

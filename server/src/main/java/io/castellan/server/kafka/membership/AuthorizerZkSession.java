@@ -9,9 +9,9 @@ import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
@@ -38,7 +38,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
 
   /** Starts connecting to ZooKeeper. */
   public AuthorizerZkSession(
-      ZooKeeperConnect connect, ZkServerAddressesAndTransport servers, Lane lane) {
+      ZooKeeperConnect connect, ZkClientConnectionConfig servers, Lane lane) {
     this.connect = connect;
     this.address = servers.description() + connect.chroot();
     this.lane = lane;

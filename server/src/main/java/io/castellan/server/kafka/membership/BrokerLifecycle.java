@@ -5,25 +5,25 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.controller.ControllerDriver;
 import io.castellan.server.kafka.controller.ControllerElector;
 import io.castellan.server.kafka.controller.ControllerLifecycle;
+import io.castellan.server.kafka.controller.ControllerStateMachineRunner;
 import io.castellan.server.kafka.controller.LocalBrokerChannel;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.UuidGenerator;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
@@ -75,7 +75,7 @@ public final class BrokerLifecycle implements AutoCloseable {
 
   private BrokerLifecycle(
       BrokerMembershipConfig membershipConfig,
-      ZkServerAddressesAndTransport servers,
+      ZkClientConnectionConfig servers,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       @Nullable Path sessionFile) {
@@ -112,7 +112,7 @@ public final class BrokerLifecycle implements AutoCloseable {
    */
   public static BrokerLifecycle connect(
       BrokerMembershipConfig membershipConfig,
-      ZkServerAddressesAndTransport servers,
+      ZkClientConnectionConfig servers,
       InterBrokerClientFactory clientFactory,
       Lane lane,
       @Nullable Path sessionFile) {
@@ -141,7 +141,7 @@ public final class BrokerLifecycle implements AutoCloseable {
                     storedBrokerId,
                     (clusterId, id) -> {
                       metadataCache.onIdentified(clusterId, id);
-                      KafkaZnodeVersionSelector.detect(
+                      KafkaZnodeFormatSelector.detect(
                           znodes,
                           membershipConfig,
                           format -> {
@@ -269,7 +269,7 @@ public final class BrokerLifecycle implements AutoCloseable {
       Supplier<List<BrokerEndpoint>> endpoints,
       BooleanSupplier possibleDataLoss) {
     int brokerId = metadataCache.brokerId();
-    KafkaZnodeVersions format = zkStores.format();
+    KafkaZnodeSchemaVersions format = zkStores.format();
     BrokerZkRegistration registration =
         new BrokerZkRegistration(
             znodes,
@@ -323,7 +323,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   private void onTopicConfig(
       ReplicaStateChangeApplier replicas, String topic, Map<String, String> config) {
     replicas.updateTopicConfig(topic, config);
-    ControllerDriver driver = activeController();
+    ControllerStateMachineRunner driver = activeController();
     if (driver != null) {
       driver.onTopicConfigChanged(topic);
     }
@@ -382,7 +382,7 @@ public final class BrokerLifecycle implements AutoCloseable {
     }
   }
 
-  private @Nullable ControllerDriver activeController() {
+  private @Nullable ControllerStateMachineRunner activeController() {
     return controllerClient.driver();
   }
 
@@ -437,7 +437,7 @@ public final class BrokerLifecycle implements AutoCloseable {
       if (ControllerElector.isElectionPath(path)) {
         membership.elector.checkController();
       } else if (!membership.configs.onEvent(path)) {
-        ControllerDriver driver = activeController();
+        ControllerStateMachineRunner driver = activeController();
         if (driver != null) {
           driver.onEvent(type, path);
         }

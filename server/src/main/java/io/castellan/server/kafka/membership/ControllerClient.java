@@ -3,8 +3,8 @@ package io.castellan.server.kafka.membership;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.controller.ActiveControllerApi;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.controller.ControllerDriver;
 import io.castellan.server.kafka.controller.ControllerLifecycle;
+import io.castellan.server.kafka.controller.ControllerStateMachineRunner;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
@@ -84,7 +84,7 @@ public final class ControllerClient {
   public void withController(Consumer<@Nullable ActiveControllerApi> action) {
     lane.execute(
         () -> {
-          ControllerDriver driver = driver();
+          ControllerStateMachineRunner driver = driver();
           action.accept(
               driver != null && driver.isActive() ? new ActiveControllerApi(driver) : null);
         });
@@ -117,7 +117,7 @@ public final class ControllerClient {
    * Returns the active controller's driver, or null if this broker is not the controller. Must be
    * called on the lane.
    */
-  @Nullable ControllerDriver driver() {
+  @Nullable ControllerStateMachineRunner driver() {
     lane.assertOwner();
     return controllerLifecycle == null ? null : controllerLifecycle.driver();
   }

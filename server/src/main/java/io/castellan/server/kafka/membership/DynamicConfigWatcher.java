@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.membership;
 
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
 import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
@@ -46,11 +46,11 @@ final class DynamicConfigWatcher {
   private final RetryingZkClient znodes;
   private final KafkaClusterZnodeReader reader;
   private final QuotaEntityConfigReader quotaEntities;
-  private final GroupAndMetricsConfigWatcher groupAndMetricsConfigs;
+  private final GroupAndTelemetryConfigWatcher groupAndMetricsConfigs;
   private final FinalizedFeatureWatcher features;
   private final LongSupplier wallClockMs;
   private final Supplier<ClusterImage> image;
-  private final Consumer<ClusterDelta> publish;
+  private final Consumer<ClusterMetadataDelta> publish;
   private final BiConsumer<String, Map<String, String>> onTopicConfig;
   private final Runnable onBrokerConfig;
   private final Map<String, Long> seenCtimeMs = new HashMap<>();
@@ -76,14 +76,14 @@ final class DynamicConfigWatcher {
       RetryingZkClient znodes,
       LongSupplier wallClockMs,
       Supplier<ClusterImage> image,
-      Consumer<ClusterDelta> publish,
+      Consumer<ClusterMetadataDelta> publish,
       BiConsumer<String, Map<String, String>> onTopicConfig,
       Runnable onBrokerConfig,
       Consumer<String> onUnknownFeature) {
     this.znodes = znodes;
     this.reader = new KafkaClusterZnodeReader(znodes);
     this.quotaEntities = new QuotaEntityConfigReader(znodes);
-    this.groupAndMetricsConfigs = new GroupAndMetricsConfigWatcher(znodes, publish);
+    this.groupAndMetricsConfigs = new GroupAndTelemetryConfigWatcher(znodes, publish);
     this.features = new FinalizedFeatureWatcher(znodes, publish, onUnknownFeature);
     this.wallClockMs = wallClockMs;
     this.image = image;
@@ -177,7 +177,7 @@ final class DynamicConfigWatcher {
         EntityConfigZnode.topicPath(topic),
         config -> {
           log.info("Topic config changed topic={} config={}", topic, config);
-          ClusterDelta delta = new ClusterDelta();
+          ClusterMetadataDelta delta = new ClusterMetadataDelta();
           delta.putTopicConfig(topic, config);
           publish.accept(delta);
           onTopicConfig.accept(topic, config);
@@ -189,7 +189,7 @@ final class DynamicConfigWatcher {
         EntityConfigZnode.BROKERS + "/" + brokerId,
         config -> {
           log.info("Broker config changed broker={} keys={}", brokerId, config.keySet());
-          ClusterDelta delta = new ClusterDelta();
+          ClusterMetadataDelta delta = new ClusterMetadataDelta();
           delta.putBrokerConfig(brokerId, config);
           publish.accept(delta);
           onBrokerConfig.run();
@@ -204,7 +204,7 @@ final class DynamicConfigWatcher {
               "User config (quotas or SCRAM credentials) changed user={} keys={}",
               name,
               config.keySet());
-          ClusterDelta delta = new ClusterDelta();
+          ClusterMetadataDelta delta = new ClusterMetadataDelta();
           delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config);
           publish.accept(delta);
         });
@@ -218,7 +218,7 @@ final class DynamicConfigWatcher {
    * back to the default retention could then delete records.
    */
   private void readAll(Runnable done) {
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     readChildConfigs(
         EntityConfigZnode.BROKERS,
         delta::putBrokerConfig,
@@ -252,7 +252,7 @@ final class DynamicConfigWatcher {
     }
   }
 
-  private void readUsers(ClusterDelta delta, Runnable done) {
+  private void readUsers(ClusterMetadataDelta delta, Runnable done) {
     listConfigs(
         EntityConfigZnode.USERS,
         names -> {
@@ -274,7 +274,7 @@ final class DynamicConfigWatcher {
   private void removeUsersExcept(List<String> znodeNames) {
     Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());
     znodeNames.forEach(name -> deleted.remove(ConfigEntityNameSanitizer.desanitize(name)));
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     for (String user : deleted) {
       log.info(
           "Removing the quotas and SCRAM credentials of a user whose znode no longer exists"

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.membership;
 
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
@@ -18,7 +18,7 @@ final class FinalizedFeatureWatcher {
   private static final Logger log = LoggerFactory.getLogger(FinalizedFeatureWatcher.class);
 
   private final RetryingZkClient znodes;
-  private final Consumer<ClusterDelta> publish;
+  private final Consumer<ClusterMetadataDelta> publish;
   private final Consumer<String> onUnsupported;
 
   /**
@@ -29,7 +29,9 @@ final class FinalizedFeatureWatcher {
    *     brokers write
    */
   FinalizedFeatureWatcher(
-      RetryingZkClient znodes, Consumer<ClusterDelta> publish, Consumer<String> onUnsupported) {
+      RetryingZkClient znodes,
+      Consumer<ClusterMetadataDelta> publish,
+      Consumer<String> onUnsupported) {
     this.znodes = znodes;
     this.publish = publish;
     this.onUnsupported = onUnsupported;
@@ -67,7 +69,7 @@ final class FinalizedFeatureWatcher {
                 e.getMessage());
             return;
           }
-          ClusterDelta delta = new ClusterDelta();
+          ClusterMetadataDelta delta = new ClusterMetadataDelta();
           delta.setFeatures(
               found.enabled()
                   ? new FinalizedFeatures(result.get().stat().version(), found.maxLevels())

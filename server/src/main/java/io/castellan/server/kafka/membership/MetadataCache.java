@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.membership;
 
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.lane.Lane;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +20,11 @@ public final class MetadataCache {
   public static final long NO_TIMEOUT_MS = Long.MAX_VALUE >> 24;
 
   private final Lane lane;
-  private final ClusterImageConditionCallbacks imageWaiters;
+  private final ClusterMetadataWaiters imageWaiters;
   private final Consumer<ClusterImage> onPublished;
   private volatile ClusterImage image = ClusterImage.empty("");
   private volatile int brokerId = -1;
-  private ClusterDelta pendingDelta = new ClusterDelta();
+  private ClusterMetadataDelta pendingDelta = new ClusterMetadataDelta();
   private final List<BiConsumer<ClusterImage, ClusterImage>> imageListeners = new ArrayList<>();
 
   /**
@@ -32,7 +32,7 @@ public final class MetadataCache {
    */
   MetadataCache(Lane lane, Consumer<ClusterImage> onPublished) {
     this.lane = lane;
-    this.imageWaiters = new ClusterImageConditionCallbacks(lane);
+    this.imageWaiters = new ClusterMetadataWaiters(lane);
     this.onPublished = onPublished;
   }
 
@@ -80,24 +80,24 @@ public final class MetadataCache {
    * @param onPublished runs on the controller lane once the image contains the change
    */
   public void applyMetadataUpdate(
-      Function<ClusterImage, ClusterDelta> update, Runnable onPublished) {
+      Function<ClusterImage, ClusterMetadataDelta> update, Runnable onPublished) {
     lane.execute(() -> publishNow(update.apply(currentImage()), onPublished));
   }
 
-  void publishNow(ClusterDelta update, Runnable onPublished) {
+  void publishNow(ClusterMetadataDelta update, Runnable onPublished) {
     publish(update);
     publishPending();
     onPublished.run();
   }
 
-  void publish(ClusterDelta delta) {
+  void publish(ClusterMetadataDelta delta) {
     pendingDelta.merge(delta);
   }
 
   void publishPending() {
     if (!pendingDelta.isEmpty()) {
-      ClusterDelta delta = pendingDelta;
-      pendingDelta = new ClusterDelta();
+      ClusterMetadataDelta delta = pendingDelta;
+      pendingDelta = new ClusterMetadataDelta();
       ClusterImage before = image;
       image = before.apply(delta);
       onPublished.accept(image);

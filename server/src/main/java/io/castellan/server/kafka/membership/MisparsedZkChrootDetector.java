@@ -7,10 +7,10 @@ import io.castellan.server.kafka.zk.data.ClusterIdZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkResult;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
@@ -34,7 +34,7 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
   private static final Logger log = LoggerFactory.getLogger(MisparsedZkChrootDetector.class);
 
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-  private @Nullable ZkResult<GetData.Response> response;
+  private @Nullable ZkOperationResult<GetData.Response> response;
 
   private MisparsedZkChrootDetector() {}
 
@@ -46,7 +46,7 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
    * @throws BrokerClusterJoinException if ZooKeeper does not respond within the connection timeout
    */
   public static BrokerConfig resolveChroot(
-      BrokerConfig config, Function<NettyTransport, ZkServerAddressesAndTransport> zooKeeper)
+      BrokerConfig config, Function<NettyTransport, ZkClientConnectionConfig> zooKeeper)
       throws InterruptedException {
     BrokerConfig literal = config.withLiteralChroot();
     if (literal == null) {
@@ -74,8 +74,8 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
     return literal;
   }
 
-  private @Nullable String clusterId(
-      ZkServerAddressesAndTransport servers, ZooKeeperConnect connect) throws InterruptedException {
+  private @Nullable String clusterId(ZkClientConnectionConfig servers, ZooKeeperConnect connect)
+      throws InterruptedException {
     ZkClientSettings settings =
         new ZkClientSettings("", connect.sessionTimeoutMs())
             .withLogin(ZkClientSaslLoginLoader.find());
@@ -84,7 +84,7 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
     try (ZkClient client = ZkClient.start(servers, settings, tasks::add, this)) {
       while (true) {
         client.getData(connect.chroot() + ClusterIdZnode.PATH, false, result -> response = result);
-        ZkResult<GetData.Response> result = await(deadline, connect);
+        ZkOperationResult<GetData.Response> result = await(deadline, connect);
         KeeperError error = result.error();
         if (result.isOk()) {
           return ClusterIdZnode.decode(result.get().data());
@@ -100,7 +100,7 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
     }
   }
 
-  private ZkResult<GetData.Response> await(long deadlineNanos, ZooKeeperConnect connect)
+  private ZkOperationResult<GetData.Response> await(long deadlineNanos, ZooKeeperConnect connect)
       throws InterruptedException {
     while (response == null) {
       Runnable task = tasks.poll(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -112,7 +112,7 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
       }
       task.run();
     }
-    ZkResult<GetData.Response> result = response;
+    ZkOperationResult<GetData.Response> result = response;
     response = null;
     return result;
   }

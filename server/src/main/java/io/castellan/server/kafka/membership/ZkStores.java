@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.membership;
 
-import io.castellan.server.kafka.controller.ControllerDriver;
+import io.castellan.server.kafka.controller.ControllerStateMachineRunner;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
@@ -28,10 +28,10 @@ public final class ZkStores {
   private final RetryingZkClient znodes;
   private final Lane lane;
   private final MetadataCache metadataCache;
-  private final Supplier<@Nullable ControllerDriver> activeController;
+  private final Supplier<@Nullable ControllerStateMachineRunner> activeController;
   private final KafkaAclStore aclStore;
   private final ZkDelegationTokenStore tokenStore;
-  private volatile KafkaZnodeVersions format;
+  private volatile KafkaZnodeSchemaVersions format;
 
   /**
    * Creates the stores.
@@ -42,10 +42,10 @@ public final class ZkStores {
    */
   ZkStores(
       RetryingZkClient znodes,
-      KafkaZnodeVersions format,
+      KafkaZnodeSchemaVersions format,
       Lane lane,
       MetadataCache metadataCache,
-      Supplier<@Nullable ControllerDriver> activeController) {
+      Supplier<@Nullable ControllerStateMachineRunner> activeController) {
     this.znodes = znodes;
     this.format = format;
     this.lane = lane;
@@ -74,8 +74,8 @@ public final class ZkStores {
   }
 
   /** Returns a writer for the finalized features. */
-  public FinalizedFeatureAdmin featureAdmin() {
-    return new FinalizedFeatureAdmin(
+  public FinalizedFeatureUpdater featureAdmin() {
+    return new FinalizedFeatureUpdater(
         znodes, lane, format, metadataCache::publish, metadataCache::publishPending);
   }
 
@@ -138,11 +138,11 @@ public final class ZkStores {
     return new ZkIsrUpdater(znodes, format, lane);
   }
 
-  KafkaZnodeVersions format() {
+  KafkaZnodeSchemaVersions format() {
     return format;
   }
 
-  void setFormat(KafkaZnodeVersions clusterFormat) {
+  void setFormat(KafkaZnodeSchemaVersions clusterFormat) {
     format = clusterFormat;
   }
 

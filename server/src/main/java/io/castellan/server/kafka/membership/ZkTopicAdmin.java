@@ -3,9 +3,9 @@ package io.castellan.server.kafka.membership;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.ControllerDriver;
+import io.castellan.server.kafka.controller.ControllerStateMachineRunner;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
@@ -40,17 +40,17 @@ public final class ZkTopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(ZkTopicAdmin.class);
 
   private final MetadataCache metadataCache;
-  private final Supplier<@Nullable ControllerDriver> activeController;
+  private final Supplier<@Nullable ControllerStateMachineRunner> activeController;
   private final RetryingZkClient znodes;
   private final Executor lane;
-  private final KafkaZnodeVersions format;
+  private final KafkaZnodeSchemaVersions format;
 
   ZkTopicAdmin(
       MetadataCache metadataCache,
-      Supplier<@Nullable ControllerDriver> activeController,
+      Supplier<@Nullable ControllerStateMachineRunner> activeController,
       RetryingZkClient znodes,
       Executor lane,
-      KafkaZnodeVersions format) {
+      KafkaZnodeSchemaVersions format) {
     this.metadataCache = metadataCache;
     this.activeController = activeController;
     this.znodes = znodes;
@@ -240,7 +240,7 @@ public final class ZkTopicAdmin {
    * example in a condition of {@link MetadataCache#awaitImage}.
    */
   public boolean isMarkedForDeletion(String topic) {
-    ControllerDriver driver = activeController.get();
+    ControllerStateMachineRunner driver = activeController.get();
     return driver != null && driver.controller().isMarkedForDeletion(topic);
   }
 
@@ -249,7 +249,7 @@ public final class ZkTopicAdmin {
    * called on the controller lane.
    */
   public boolean isDeletionBlocked(String topic) {
-    ControllerDriver driver = activeController.get();
+    ControllerStateMachineRunner driver = activeController.get();
     return driver != null && driver.controller().isDeletionBlocked(topic);
   }
 

@@ -153,7 +153,7 @@ public final class ClusterImage {
   }
 
   /** Returns a new image with the delta applied. */
-  public ClusterImage apply(ClusterDelta delta) {
+  public ClusterImage apply(ClusterMetadataDelta delta) {
     Map<String, TopicImage> newTopics = topics;
     Map<Uuid, String> newTopicNames = topicNames;
     if (!delta.topics().isEmpty() || !delta.removedTopics().isEmpty()) {

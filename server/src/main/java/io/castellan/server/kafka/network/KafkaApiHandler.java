@@ -18,5 +18,5 @@ public interface KafkaApiHandler<Q extends Record, R extends Record> {
    * @param request the request, whose buffers stay valid until the responder is completed
    * @param responder must be completed exactly once
    */
-  void handle(RequestContext context, Q request, KafkaResponder<R> responder);
+  void handle(RequestContext context, Q request, KafkaRequestResponder<R> responder);
 }

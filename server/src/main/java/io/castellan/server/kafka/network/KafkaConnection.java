@@ -85,7 +85,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
   private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
   private final StartupGate startupGate;
-  private final HalfClosedJoinSyncTimeout rebalanceTimer;
+  private final HalfClosedConnectionRebalanceTimeout rebalanceTimer;
   private boolean inputDrained;
 
   /**
@@ -95,7 +95,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   private @Nullable String lastClientId;
   private boolean closing;
-  private final RequestQuotaTimeMeter requestTimeMeter;
+  private final RequestQuotaUsageTimer requestTimeMeter;
   private final ConnectionMuteRefCount pauses;
   private boolean waitingForProduceMemory;
   private boolean sentOtherRequest;
@@ -119,11 +119,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
-    this.rebalanceTimer = new HalfClosedJoinSyncTimeout(codecs);
+    this.rebalanceTimer = new HalfClosedConnectionRebalanceTimeout(codecs);
     this.listenerContext = listenerContext;
     this.produceLimiter = listenerContext.produceLimiter();
     this.startupGate = listenerContext.startupGate();
-    this.requestTimeMeter = new RequestQuotaTimeMeter(listenerContext.quotas());
+    this.requestTimeMeter = new RequestQuotaUsageTimer(listenerContext.quotas());
     this.pauses = new ConnectionMuteRefCount(responses);
     this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
   }
@@ -177,7 +177,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     String rejectionReason = authenticator.rejectionReason(header.apiKey());
     if (rejectionReason == null) {
       rejectionReason =
-          InterBrokerApiAuthorization.denialReason(
+          InterBrokerApiAuthorizer.denialReason(
               listenerContext.authorizer(), identity(), header.apiKey());
     }
     if (rejectionReason != null) {

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * The responder for a request that arrived on a connection. The completing thread encodes the
  * response, which keeps that work off the event loop, and the connection sends it in request order.
  */
-final class KafkaConnectionResponder<R extends Record> implements KafkaResponder<R> {
+final class KafkaConnectionResponder<R extends Record> implements KafkaRequestResponder<R> {
   private static final Logger log = LoggerFactory.getLogger(KafkaConnectionResponder.class);
 
   private final RequestContext context;

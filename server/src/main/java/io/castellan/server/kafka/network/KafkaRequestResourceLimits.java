@@ -154,7 +154,7 @@ public record KafkaRequestResourceLimits(
 
   /**
    * Returns the error message for a request that is too large according to {@link
-   * GroupIdHeapUsageEstimator}.
+   * GroupIdMemoryOverheadEstimator}.
    */
   String repeatedGroupIdMessage() {
     return limitMessage(

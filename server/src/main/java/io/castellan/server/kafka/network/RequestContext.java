@@ -110,7 +110,7 @@ public final class RequestContext {
       throw new RequestLimitExceededException(KafkaRequestResourceLimits.describe(e), false);
     }
     long fieldBytes =
-        reader.copiedBytes() + GroupIdHeapUsageEstimator.extraBytes(request, reader.entries());
+        reader.copiedBytes() + GroupIdMemoryOverheadEstimator.extraBytes(request, reader.entries());
     if (fieldBytes > limits.forApi(api()).maxCopiedBytes()) {
       throw new RequestLimitExceededException(limits.repeatedGroupIdMessage(), false);
     }

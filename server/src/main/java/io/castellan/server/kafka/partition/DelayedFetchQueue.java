@@ -15,11 +15,11 @@ final class DelayedFetchQueue {
   private record Entry(DelayedFetchTrigger fetch, DelayedFetchTrigger.Watch watch) {}
 
   private final ArrayList<Entry> entries = new ArrayList<>();
-  private final ParkedFollowers parkedFollowers = new ParkedFollowers();
+  private final CaughtUpFollowerRegistry parkedFollowers = new CaughtUpFollowerRegistry();
   private int purgeThreshold = MIN_PURGE_THRESHOLD;
 
   /** Returns the caught-up followers that are waiting for this partition to change. */
-  ParkedFollowers parkedFollowers() {
+  CaughtUpFollowerRegistry parkedFollowers() {
     return parkedFollowers;
   }
 

@@ -172,7 +172,7 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
   }
 
   /** Records a follower's fetch offset. Runs on the partition's lane. */
-  public void onFollowerFetch(FollowerFetchInfo fetch) {
+  public void onFollowerFetch(FollowerFetchProgress fetch) {
     partition.onFollowerFetch(fetch);
   }
 
@@ -180,7 +180,7 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
    * Parks a caught-up follower: its fetches skip this partition until the partition changes. Runs
    * on the partition's lane.
    */
-  public void parkFollower(ParkedFollower follower, int leaderEpoch, LogView seenView) {
+  public void parkFollower(CaughtUpFollower follower, int leaderEpoch, LogView seenView) {
     PartitionRole role = partition.role();
     if (role.isLeader()
         && role.leaderEpoch() == leaderEpoch

@@ -53,7 +53,8 @@ final class IsrManager {
     this.onIsrUpdate = onIsrUpdate;
   }
 
-  void becomeLeader(LeaderAndIsrState partitionState, long epochStartOffset, long logEndOffset) {
+  void becomeLeader(
+      LeaderAndIsrPartitionState partitionState, long epochStartOffset, long logEndOffset) {
     topicId = partitionState.topicId();
     expandBackoffUntilMs = Long.MIN_VALUE;
     tracker.becomeLeader(
@@ -99,7 +100,7 @@ final class IsrManager {
   }
 
   /** Records a follower's fetch offset and expands the ISR if it has caught up. */
-  void onFetch(FollowerFetchInfo fetch, long logEndOffset, long highWatermark) {
+  void onFetch(FollowerFetchProgress fetch, long logEndOffset, long highWatermark) {
     long nowMs = nowMs();
     if (tracker.onFetch(
             fetch.brokerId(),

@@ -16,7 +16,7 @@ final class LeaderAndIsrRetryQueue {
   private static final long RETRY_MS = 1000;
 
   private final Lane lane;
-  private final Map<TopicPartition, LeaderAndIsrState> pending = new LinkedHashMap<>();
+  private final Map<TopicPartition, LeaderAndIsrPartitionState> pending = new LinkedHashMap<>();
   private boolean scheduled;
   private boolean retrying;
 
@@ -33,7 +33,9 @@ final class LeaderAndIsrRetryQueue {
    *     retry
    */
   boolean add(
-      LeaderAndIsrState partitionState, Predicate<LeaderAndIsrState> retry, Runnable onRecovered) {
+      LeaderAndIsrPartitionState partitionState,
+      Predicate<LeaderAndIsrPartitionState> retry,
+      Runnable onRecovered) {
     lane.assertOwner();
     pending.put(partitionState.topicPartition(), partitionState);
     if (!scheduled) {
@@ -52,14 +54,14 @@ final class LeaderAndIsrRetryQueue {
     pending.remove(topicPartition);
   }
 
-  private void retryAll(Predicate<LeaderAndIsrState> retry, Runnable onRecovered) {
+  private void retryAll(Predicate<LeaderAndIsrPartitionState> retry, Runnable onRecovered) {
     scheduled = false;
-    List<LeaderAndIsrState> all = List.copyOf(pending.values());
+    List<LeaderAndIsrPartitionState> all = List.copyOf(pending.values());
     pending.clear();
     retrying = true;
     boolean anySucceeded = false;
     try {
-      for (LeaderAndIsrState partitionState : all) {
+      for (LeaderAndIsrPartitionState partitionState : all) {
         anySucceeded |= retry.test(partitionState);
       }
     } finally {

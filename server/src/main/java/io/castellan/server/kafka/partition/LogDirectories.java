@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LogTailFingerprint;
+import io.castellan.server.kafka.log.LastRecordBatchFingerprint;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.MetaProperties;
 import io.castellan.server.storage.StorageException;
@@ -125,7 +125,7 @@ public final class LogDirectories implements AutoCloseable {
         missing.size(),
         missing.entrySet().stream().limit(10).toList());
     try {
-      LostLogRecreationGuard.recordPossiblyLost(directory, missing.keySet());
+      EmptyReplicaCreationGuard.recordPossiblyLost(directory, missing.keySet());
       directory.markPossibleDataLoss();
     } catch (StorageException e) {
       log.warn(
@@ -147,9 +147,9 @@ public final class LogDirectories implements AutoCloseable {
     // the final swap. Either log may have been appended to since.
     Path first = other.directoryOf(partition);
     Path second = directory.directoryOf(partition);
-    if (LogTailFingerprint.isPrefixOf(second, first)) {
+    if (LastRecordBatchFingerprint.isPrefixOf(second, first)) {
       deleteDuplicate(partition, directory, first);
-    } else if (LogTailFingerprint.isPrefixOf(first, second)) {
+    } else if (LastRecordBatchFingerprint.isPrefixOf(first, second)) {
       deleteDuplicate(partition, other, second);
       assign(partition, directory);
     } else {
@@ -255,7 +255,7 @@ public final class LogDirectories implements AutoCloseable {
     for (LogDirectory directory : online()) {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
-        LostLogRecreationGuard.recordPossiblyLost(directory, assigned);
+        EmptyReplicaCreationGuard.recordPossiblyLost(directory, assigned);
         // Persist the possible-data-loss flag, because at the next startup the directory will no
         // longer look like a new disk.
         directory.markPossibleDataLoss();

@@ -262,9 +262,9 @@ public final class LogMaintenanceScheduler {
                 partition.lane().execute(() -> verify(entry, next));
               } catch (StorageException failure) {
                 LOG.warn(
-                    "Background check of the record batches that were unflushed when the broker"
-                        + " crashed has failed; they will be checked when they are first read"
-                        + " partition={} reason={}",
+                    "Could not run the background CRC check of a recovered log; its unflushed"
+                        + " batches will be checked when they are first read partition={}"
+                        + " reason={}",
                     partition.topicPartition(),
                     failure.getMessage());
                 partition.onReadFailure();

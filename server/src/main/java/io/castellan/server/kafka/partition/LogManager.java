@@ -45,8 +45,7 @@ public final class LogManager implements AutoCloseable {
   private final LogDirCheckpointWriter checkpoints;
   private final Map<Lane, StorageLane> storageLanes = new HashMap<>();
   private final Map<LogDirectory, DiskSpaceMonitor> diskSpaceMonitors = new ConcurrentHashMap<>();
-  private final DeletedLogCheckpointEntryTracker deletedLogs =
-      new DeletedLogCheckpointEntryTracker();
+  private final StaleCheckpointEntryTracker deletedLogs = new StaleCheckpointEntryTracker();
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
 
   /**
@@ -91,7 +90,7 @@ public final class LogManager implements AutoCloseable {
     return checkpoints;
   }
 
-  DeletedLogCheckpointEntryTracker deletedLogs() {
+  StaleCheckpointEntryTracker deletedLogs() {
     return deletedLogs;
   }
 
@@ -137,7 +136,9 @@ public final class LogManager implements AutoCloseable {
       logTopicId = readTopicId(partition);
       if (logTopicId == null) {
         logTopicId = topicId;
-        partition.topicIdState().setPendingWrite(new PendingTopicIdWrite(directory, topicId));
+        partition
+            .topicIdState()
+            .setPendingWrite(new PendingPartitionMetadataFileWrite(directory, topicId));
         diskExecutor.execute(() -> writeTopicId(partition, hosted.directory()));
       }
       partition.topicIdState().setId(logTopicId);

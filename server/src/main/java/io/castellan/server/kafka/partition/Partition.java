@@ -48,7 +48,7 @@ public final class Partition {
   private final LogManager logManager;
   private final PartitionReplicationContext context;
   private final StorageLane storage;
-  private final StagedPartitionAppends staged = new StagedPartitionAppends();
+  private final PendingLogAppends staged = new PendingLogAppends();
   private volatile PartitionLog partitionLog;
   private volatile Path logDirectory;
   private volatile DiskSpaceMonitor diskSpace;
@@ -60,7 +60,7 @@ public final class Partition {
 
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
   private volatile TopicConfig config;
-  private final PartitionTopicIdState topicIdState = new PartitionTopicIdState();
+  private final TopicIdPersistenceTracker topicIdState = new TopicIdPersistenceTracker();
   private volatile long readableBytes;
   private volatile long appendedBytes;
 
@@ -222,7 +222,7 @@ public final class Partition {
     return first;
   }
 
-  PartitionTopicIdState topicIdState() {
+  TopicIdPersistenceTracker topicIdState() {
     return topicIdState;
   }
 
@@ -253,7 +253,7 @@ public final class Partition {
    * Becomes leader or follower as a LeaderAndIsr request says. Its leader epoch must be newer than
    * the current one.
    */
-  void applyLeaderAndIsr(LeaderAndIsrState partitionState, TopicConfig config) {
+  void applyLeaderAndIsr(LeaderAndIsrPartitionState partitionState, TopicConfig config) {
     // Write the buffered appends first, so that they complete before the partition's role changes.
     commitAppends();
     onConfig(config);
@@ -271,7 +271,7 @@ public final class Partition {
     delayedFetches.wakeAll();
   }
 
-  private void makeLeader(LeaderAndIsrState partitionState) {
+  private void makeLeader(LeaderAndIsrPartitionState partitionState) {
     long epochStartOffset = partitionLog.becomeLeader(partitionState.leaderEpoch());
     stopFollowing();
     maxIsrLogStartOffset = Long.MAX_VALUE;
@@ -285,14 +285,14 @@ public final class Partition {
     isrManager.becomeLeader(partitionState, epochStartOffset, epochStartOffset);
   }
 
-  private void makeFollower(LeaderAndIsrState partitionState) {
+  private void makeFollower(LeaderAndIsrPartitionState partitionState) {
     stopLeading();
     stopFollowing();
     if (partitionState.leader() >= 0) {
       FollowerPartitionReplicator started =
           new FollowerPartitionReplicator(this, storage, partitionState, context);
       replicator = started;
-      context.fetchers().addPartition(new ReplicaFetcherPartitionHandle(this, started));
+      context.fetchers().addPartition(new FollowerPartitionHandle(this, started));
     }
   }
 
@@ -322,7 +322,7 @@ public final class Partition {
   }
 
   /** Records a follower's fetch offset, unless the leader epoch has changed since the fetch. */
-  void onFollowerFetch(FollowerFetchInfo fetch) {
+  void onFollowerFetch(FollowerFetchProgress fetch) {
     lane.assertOwner();
     IsrManager manager = isrManager;
     if (manager != null && role.isLeader() && role.leaderEpoch() == fetch.leaderEpoch()) {
@@ -433,7 +433,7 @@ public final class Partition {
               append.origin(),
               append.guard());
     } catch (StorageException e) {
-      List<StagedPartitionAppends.Entry> unwritten =
+      List<PendingLogAppends.Entry> unwritten =
           e.isRetriable() ? takeUnwrittenAppends() : staged.takeAll();
       String reason = onFailure(e);
       fail(unwritten, reason);
@@ -458,8 +458,8 @@ public final class Partition {
    * writes the buffered appends before it creates the next segment. Rejecting those would cause
    * duplicates when the producer retries.
    */
-  private List<StagedPartitionAppends.Entry> takeUnwrittenAppends() {
-    List<StagedPartitionAppends.Entry> unwritten = staged.takeFrom(partitionLog.logEndOffset());
+  private List<PendingLogAppends.Entry> takeUnwrittenAppends() {
+    List<PendingLogAppends.Entry> unwritten = staged.takeFrom(partitionLog.logEndOffset());
     commitAppends();
     return unwritten;
   }
@@ -497,16 +497,16 @@ public final class Partition {
       return;
     }
     diskSpace.onWritten();
-    List<StagedPartitionAppends.Entry> written = staged.takeAll();
+    List<PendingLogAppends.Entry> written = staged.takeAll();
     long bytes = appendedBytes;
-    for (StagedPartitionAppends.Entry entry : written) {
+    for (PendingLogAppends.Entry entry : written) {
       if (!entry.result().duplicate()) {
         bytes += entry.append().records().readableBytes();
       }
     }
     appendedBytes = bytes;
     advanceHighWatermark();
-    for (StagedPartitionAppends.Entry entry : written) {
+    for (PendingLogAppends.Entry entry : written) {
       completeOrDelay(entry.append(), entry.result());
     }
   }
@@ -564,7 +564,7 @@ public final class Partition {
         });
   }
 
-  private void fail(List<StagedPartitionAppends.Entry> unwritten, String reason) {
+  private void fail(List<PendingLogAppends.Entry> unwritten, String reason) {
     LogAppendResult result = rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason);
     unwritten.forEach(entry -> entry.append().onComplete().accept(result));
   }

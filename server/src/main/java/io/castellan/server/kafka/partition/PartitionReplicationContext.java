@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.kafka.replication.core.IsrEligibility;
+import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
 
 /**
  * The replication config and services shared by all partitions of a broker. All components are
@@ -14,7 +14,7 @@ import io.castellan.server.kafka.replication.core.IsrEligibility;
  */
 public record PartitionReplicationContext(
     long maxLagMs,
-    IsrEligibility isrEligibility,
+    IsrEligibilityChecker isrEligibility,
     IsrChangeSubmitter isrChangeSubmitter,
     ReplicaFetcherService fetchers,
     PartitionReplicationStats stats) {}

@@ -33,7 +33,7 @@ public record PartitionRole(
       new PartitionRole(
           ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, -1, List.of(), List.of(), List.of(), List.of());
 
-  static PartitionRole of(LeaderAndIsrState partitionState, int brokerId) {
+  static PartitionRole of(LeaderAndIsrPartitionState partitionState, int brokerId) {
     return new PartitionRole(
         partitionState.leader() == brokerId ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER,
         partitionState.leader(),

@@ -130,7 +130,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
    * request demands. Returns false if the ISR contains this replica and at least one other. The
    * replica must then stay offline until it is removed from the ISR.
    */
-  boolean prepareForRole(LeaderAndIsrState partitionState) {
+  boolean prepareForRole(LeaderAndIsrPartitionState partitionState) {
     if (!isPending()) {
       return true;
     }

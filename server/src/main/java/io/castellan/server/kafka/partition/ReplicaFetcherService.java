@@ -11,14 +11,14 @@ public interface ReplicaFetcherService {
   boolean truncateOnFetch();
 
   /**
-   * Starts fetching for a partition, until {@link ReplicaFetcherPartitionHandle#isCurrent} turns
-   * false because its leader or leader epoch changed or it was stopped.
+   * Starts fetching for a partition, until {@link FollowerPartitionHandle#isCurrent} turns false
+   * because its leader or leader epoch changed or it was stopped.
    */
-  void addPartition(ReplicaFetcherPartitionHandle follower);
+  void addPartition(FollowerPartitionHandle follower);
 
   /**
    * Notifies the fetchers that a partition no longer follows this leader in the same epoch, so that
-   * {@link ReplicaFetcherPartitionHandle#isCurrent} now returns false.
+   * {@link FollowerPartitionHandle#isCurrent} now returns false.
    */
   void onPartitionRemoved(TopicPartition partition, int leader);
 }

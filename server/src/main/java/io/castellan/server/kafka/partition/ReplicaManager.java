@@ -68,14 +68,14 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private final Config managerConfig;
   private final LogDirectories directories;
   private final Clock clock;
-  private final LostLogRecreationGuard lostLogGuard;
+  private final EmptyReplicaCreationGuard lostLogGuard;
   private final LogManager logManager;
   private final HostedPartitionRegistry registry;
   private final Listener listener;
   private final Runnable requestLeaderAndIsr;
   private final PartitionReplicationContext replicationContext;
   private final Map<TopicPartition, String> corruptLogs = new ConcurrentHashMap<>();
-  private final DeletedLogCheckpointEntryTracker deletedLogs;
+  private final StaleCheckpointEntryTracker deletedLogs;
   private final AtomicBoolean reportScheduled = new AtomicBoolean();
   private final AtomicInteger stopsInFlight = new AtomicInteger();
 
@@ -95,7 +95,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     this.directories = logManager.directories();
     this.deletedLogs = logManager.deletedLogs();
     this.clock = logManager.clock();
-    this.lostLogGuard = new LostLogRecreationGuard(directories);
+    this.lostLogGuard = new EmptyReplicaCreationGuard(directories);
   }
 
   /**
@@ -203,7 +203,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   @Override
-  public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState partitionState) {
+  public CompletionStage<ErrorCode> becomeLeaderOrFollower(
+      LeaderAndIsrPartitionState partitionState) {
     if (isAlreadyApplied(partitionState)) {
       return CompletableFuture.completedFuture(ErrorCode.STALE_CONTROLLER_EPOCH);
     }
@@ -220,7 +221,9 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    * truncate the new log.
    */
   private void applyAndRespond(
-      StorageLane owner, LeaderAndIsrState partitionState, CompletableFuture<ErrorCode> result) {
+      StorageLane owner,
+      LeaderAndIsrPartitionState partitionState,
+      CompletableFuture<ErrorCode> result) {
     StorageLane.HostedPartition previous = owner.get(partitionState.topicPartition());
     ErrorCode error = applyLeaderAndIsr(owner, partitionState);
     if (previous == null || previous.equals(owner.get(partitionState.topicPartition()))) {
@@ -235,7 +238,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    * Returns true if the partition already has this LeaderAndIsr state. A new controller resends the
    * state of every partition, and unchanged states need not be queued on a storage lane.
    */
-  private boolean isAlreadyApplied(LeaderAndIsrState partitionState) {
+  private boolean isAlreadyApplied(LeaderAndIsrPartitionState partitionState) {
     if (stopsInFlight.get() > 0) {
       // A queued StopReplica request may still stop the partition, so the LeaderAndIsr state must
       // be applied even if it looks unchanged.
@@ -252,7 +255,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         && partitionState.replicas().contains(managerConfig.brokerId());
   }
 
-  private ErrorCode applyLeaderAndIsr(StorageLane owner, LeaderAndIsrState partitionState) {
+  private ErrorCode applyLeaderAndIsr(
+      StorageLane owner, LeaderAndIsrPartitionState partitionState) {
     TopicPartition topicPartition = partitionState.topicPartition();
     owner.retryQueue().remove(topicPartition);
     if (!partitionState.replicas().contains(managerConfig.brokerId())) {
@@ -327,7 +331,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   private StorageLane.@Nullable HostedPartition createPartition(
-      StorageLane owner, LeaderAndIsrState partitionState, TopicConfig config) {
+      StorageLane owner, LeaderAndIsrPartitionState partitionState, TopicConfig config) {
     TopicPartition topicPartition = partitionState.topicPartition();
     // The partition may already be assigned to a log directory: its log may exist but be corrupt,
     // or a full disk may have prevented opening it.
@@ -401,7 +405,9 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    * @return false if the log is kept and the partition cannot be served
    */
   private boolean renameToStray(
-      StorageLane owner, StorageLane.HostedPartition hosted, LeaderAndIsrState partitionState) {
+      StorageLane owner,
+      StorageLane.HostedPartition hosted,
+      LeaderAndIsrPartitionState partitionState) {
     Partition partition = hosted.partition();
     TopicPartition topicPartition = partition.topicPartition();
     boolean followsAnother =

@@ -21,7 +21,7 @@ public interface ReplicaStateChangeApplier {
    *     has another topic id; {@code UNKNOWN_TOPIC_OR_PARTITION} if this broker is not a replica;
    *     {@code KAFKA_STORAGE_ERROR} if the log cannot be opened or created
    */
-  CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState partitionState);
+  CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrPartitionState partitionState);
 
   /**
    * Stops serving a partition. If the log is deleted, the stage completes once no checkpoint lists

@@ -12,7 +12,7 @@
  *
  * <p>A delayed fetch over many partitions stays, completed, in the queues of the partitions that
  * did not wake it until they are purged (see {@code DelayedFetchQueue}). A caught-up follower is
- * parked until the partition wakes it (see {@code ParkedFollowers}).
+ * parked until the partition wakes it (see {@code CaughtUpFollowerRegistry}).
  */
 @NullMarked
 package io.castellan.server.kafka.partition;

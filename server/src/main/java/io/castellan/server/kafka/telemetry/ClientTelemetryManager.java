@@ -63,12 +63,13 @@ public final class ClientTelemetryManager {
 
   private final Clock clock;
   private final int maxBytes;
-  private final ConcurrentHashMap<Uuid, TelemetryClientState> clients = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<Uuid, ClientTelemetryInstance> clients =
+      new ConcurrentHashMap<>();
   private final long maxStoredBytes;
   private final long maxClientBytes;
   private final AtomicLong storedBytes = new AtomicLong();
   private final AtomicBoolean droppingLogged = new AtomicBoolean();
-  private volatile long lastSweepMs = TelemetryClientState.NEVER;
+  private volatile long lastSweepMs = ClientTelemetryInstance.NEVER;
   private final LongAdder dropped = new LongAdder();
   private volatile SubscriptionSet subscriptionSet = new SubscriptionSet(0, List.of());
 
@@ -150,7 +151,8 @@ public final class ClientTelemetryManager {
     clients.compute(
         id,
         (key, existing) -> {
-          TelemetryClientState client = existing == null ? new TelemetryClientState() : existing;
+          ClientTelemetryInstance client =
+              existing == null ? new ClientTelemetryInstance() : existing;
           refresh(client, id, attributes);
           client.lastSeenMs = nowMs;
           boolean tooEarly =
@@ -177,7 +179,7 @@ public final class ClientTelemetryManager {
    * Recomputes a client's subscription if the configured subscriptions have changed. The client's
    * next request is then not rejected for arriving before the push interval has elapsed.
    */
-  private void refresh(TelemetryClientState client, Uuid id, Map<String, String> attributes) {
+  private void refresh(ClientTelemetryInstance client, Uuid id, Map<String, String> attributes) {
     SubscriptionSet current = subscriptionSet;
     if (client.subscriptionsVersion == current.version) {
       return;
@@ -191,8 +193,8 @@ public final class ClientTelemetryManager {
       }
     }
     client.subscriptionsVersion = current.version;
-    client.lastGetMs = TelemetryClientState.NEVER;
-    client.lastPushMs = TelemetryClientState.NEVER;
+    client.lastGetMs = ClientTelemetryInstance.NEVER;
+    client.lastPushMs = ClientTelemetryInstance.NEVER;
     client.metrics =
         metrics.contains(ClientMetricsSubscription.ALL)
             ? Set.of(ClientMetricsSubscription.ALL)
@@ -202,7 +204,7 @@ public final class ClientTelemetryManager {
     client.subscriptionId = (client.metrics.toString() + intervalMs).hashCode() ^ id.hashCode();
   }
 
-  private void retainSelected(TelemetryClientState client, Set<String> prefixes) {
+  private void retainSelected(ClientTelemetryInstance client, Set<String> prefixes) {
     long before = client.bytes;
     client.retainSelected(prefixes);
     storedBytes.addAndGet(client.bytes - before);
@@ -231,7 +233,8 @@ public final class ClientTelemetryManager {
     clients.compute(
         id,
         (key, existing) -> {
-          TelemetryClientState client = existing == null ? new TelemetryClientState() : existing;
+          ClientTelemetryInstance client =
+              existing == null ? new ClientTelemetryInstance() : existing;
           refresh(client, id, attributes);
           client.lastSeenMs = nowMs;
           error[0] = validatePush(client, subscriptionId, codec, metrics, terminating, nowMs);
@@ -246,7 +249,7 @@ public final class ClientTelemetryManager {
   }
 
   private ErrorCode validatePush(
-      TelemetryClientState client,
+      ClientTelemetryInstance client,
       int subscriptionId,
       byte codec,
       Bytes metrics,
@@ -272,7 +275,7 @@ public final class ClientTelemetryManager {
     return metrics.size() > maxBytes ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE;
   }
 
-  private ErrorCode storeMetrics(TelemetryClientState client, byte codec, Bytes metrics) {
+  private ErrorCode storeMetrics(ClientTelemetryInstance client, byte codec, Bytes metrics) {
 
     try {
       ByteBuf decompressed = decompress(codec, metrics);
@@ -370,7 +373,7 @@ public final class ClientTelemetryManager {
   }
 
   private void removeClient(Uuid id) {
-    TelemetryClientState removed = clients.remove(id);
+    ClientTelemetryInstance removed = clients.remove(id);
     if (removed != null) {
       storedBytes.addAndGet(-removed.bytes);
     }

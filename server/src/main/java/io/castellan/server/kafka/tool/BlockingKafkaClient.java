@@ -8,10 +8,10 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerChannelSecurity;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
+import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -49,7 +49,7 @@ final class BlockingKafkaClient implements AutoCloseable {
     SaslClientLogin login = login(security);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     this.transport =
-        baseTransport.withSecurity(new InterBrokerChannelSecurity(tls, login, 0, codecs));
+        baseTransport.withSecurity(new InterBrokerTlsSaslInitializer(tls, login, 0, codecs));
   }
 
   private static @Nullable SaslClientLogin login(KafkaClientSecurityConfig security)

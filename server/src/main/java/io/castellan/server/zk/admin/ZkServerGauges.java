@@ -3,7 +3,7 @@ package io.castellan.server.zk.admin;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
-import io.castellan.server.zk.metrics.ZnodeNamespaceByteMetrics;
+import io.castellan.server.zk.metrics.ZkPerNamespaceTrafficMetrics;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.request.ZkServerConnectionRegistry;
@@ -51,7 +51,7 @@ public final class ZkServerGauges {
     Supplier<ZnodeNamespaceQuotaMetrics> quotas =
         () ->
             ZnodeNamespaceQuotaMetrics.of(
-                ensemble.tree().image(), ZnodeNamespaceByteMetrics.MAX_NAMESPACES);
+                ensemble.tree().image(), ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES);
     registry.gaugeSet("quota_count_limit_per_namespace", () -> quotas.get().countLimits());
     registry.gaugeSet("quota_bytes_limit_per_namespace", () -> quotas.get().bytesLimits());
     registry.gaugeSet("quota_count_usage_per_namespace", () -> quotas.get().countUsed());

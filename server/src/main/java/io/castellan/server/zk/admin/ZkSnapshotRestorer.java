@@ -5,7 +5,7 @@ import io.castellan.server.http.HttpRequestContext;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.pipeline.ZkSnapshotPersister;
 import io.castellan.server.zk.store.ZkDataDirectories;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.netty.buffer.ByteBuf;
@@ -282,7 +282,7 @@ public final class ZkSnapshotRestorer {
   private RestoreResult replaceTree(ZnodeTree loaded) {
     long zxid = Math.max(loaded.lastZxid(), context.ensemble().tree().lastZxid() + 1);
     try {
-      directories.writeSnapshot(new ZkSnapshotState(zxid, loaded.sessions(), loaded.image()));
+      directories.writeSnapshot(new ZkSnapshotContents(zxid, loaded.sessions(), loaded.image()));
       context.ensemble().restore(loaded, zxid);
       return new RestoreResult(zxid, null, false);
     } catch (StorageException e) {

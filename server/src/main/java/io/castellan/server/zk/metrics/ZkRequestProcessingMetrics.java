@@ -33,8 +33,8 @@ public final class ZkRequestProcessingMetrics {
   private final SummaryMetric dataChangedWatchCount;
   private final SummaryMetric childrenChangedWatchCount;
   private final KeyedCounters quotaErrors;
-  private final ZnodeNamespaceByteMetrics readBytes;
-  private final ZnodeNamespaceByteMetrics writtenBytes;
+  private final ZkPerNamespaceTrafficMetrics readBytes;
+  private final ZkPerNamespaceTrafficMetrics writtenBytes;
 
   ZkRequestProcessingMetrics(MetricRegistry registry) {
     requestsDequeued = registry.counter("prep_processor_request_queued");
@@ -60,15 +60,15 @@ public final class ZkRequestProcessingMetrics {
     childrenChangedWatchCount = registry.summary("node_children_watch_count", BASIC);
     quotaErrors =
         registry.counterSet(
-            "quota_exceeded_error_per_namespace", ZnodeNamespaceByteMetrics.MAX_NAMESPACES);
+            "quota_exceeded_error_per_namespace", ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES);
     readBytes =
-        new ZnodeNamespaceByteMetrics(
+        new ZkPerNamespaceTrafficMetrics(
             registry.summarySet(
-                "read_per_namespace", BASIC, ZnodeNamespaceByteMetrics.MAX_NAMESPACES));
+                "read_per_namespace", BASIC, ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES));
     writtenBytes =
-        new ZnodeNamespaceByteMetrics(
+        new ZkPerNamespaceTrafficMetrics(
             registry.summarySet(
-                "write_per_namespace", BASIC, ZnodeNamespaceByteMetrics.MAX_NAMESPACES));
+                "write_per_namespace", BASIC, ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES));
   }
 
   /**

@@ -12,7 +12,7 @@ final class ZabMessageAndTxnFlusher {
   private final Lane lane;
   private final AsyncZkTxnLogAppender log;
   private final ProposalBatchPolicy batchPolicy = new ProposalBatchPolicy();
-  private @Nullable QuorumZabActionExecutor actionExecutor;
+  private @Nullable QuorumModeZabActionExecutor actionExecutor;
   private boolean timerScheduled;
 
   ZabMessageAndTxnFlusher(Lane lane, AsyncZkTxnLogAppender log) {
@@ -25,7 +25,7 @@ final class ZabMessageAndTxnFlusher {
    * Switches from standalone to quorum mode, in which Zab messages are flushed along with the
    * transactions.
    */
-  void join(QuorumZabActionExecutor executor) {
+  void join(QuorumModeZabActionExecutor executor) {
     actionExecutor = executor;
   }
 
@@ -59,7 +59,7 @@ final class ZabMessageAndTxnFlusher {
   }
 
   private void flush() {
-    QuorumZabActionExecutor executor = actionExecutor;
+    QuorumModeZabActionExecutor executor = actionExecutor;
     if (executor == null) {
       log.handOffOrRunInline();
       return;

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.pipeline;
 
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import java.nio.file.Path;
 
 /** Writes a snapshot to disk. Runs on the snapshot lane. */
@@ -12,5 +12,5 @@ public interface ZkSnapshotPersister {
    * @return the snapshot file
    * @throws io.castellan.server.storage.StorageException if the disk fails
    */
-  Path write(ZkSnapshotState image);
+  Path write(ZkSnapshotContents image);
 }

@@ -3,7 +3,7 @@ package io.castellan.server.zk.pipeline;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZkSnapshotMetrics;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +55,7 @@ public final class ZkSnapshotScheduler {
    * <p>A failure is logged and not retried: the transaction log has all the data, and the next
    * snapshot may succeed. A disk that stays full soon fails the transaction log too.
    */
-  public void take(ZkSnapshotState image) {
+  public void take(ZkSnapshotContents image) {
     if (!busy.compareAndSet(false, true)) {
       log.warn(
           "Skipping a snapshot because the previous one is still being written zxid=0x{}",
@@ -90,11 +90,11 @@ public final class ZkSnapshotScheduler {
    * @param listener notified on the snapshot lane
    */
   public void takeAndNotify(
-      ZkSnapshotState image, ZkSnapshotPersister persister, Listener listener) {
+      ZkSnapshotContents image, ZkSnapshotPersister persister, Listener listener) {
     lane.execute(() -> listener.onWritten(image.zxid(), write(image, persister)));
   }
 
-  private @Nullable Path write(ZkSnapshotState image, ZkSnapshotPersister persister) {
+  private @Nullable Path write(ZkSnapshotContents image, ZkSnapshotPersister persister) {
     try {
       long startNanos = lane.clock().nanoTime();
       Path file = persister.write(image);
@@ -111,7 +111,7 @@ public final class ZkSnapshotScheduler {
     }
   }
 
-  private static String hex(ZkSnapshotState image) {
+  private static String hex(ZkSnapshotContents image) {
     return Long.toHexString(image.zxid());
   }
 }

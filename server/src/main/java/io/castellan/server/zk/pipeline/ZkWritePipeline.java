@@ -7,7 +7,7 @@ import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.session.TrackedZkSession;
 import io.castellan.server.zk.tree.WatchManager;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.PreparedZkTxn;
@@ -53,8 +53,8 @@ public final class ZkWritePipeline {
    */
   private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
-  private @Nullable ZkClientConnectionsView clients;
-  private @Nullable QuorumZabActionExecutor actionExecutor;
+  private @Nullable ZkClientConnectionCloser clients;
+  private @Nullable QuorumModeZabActionExecutor actionExecutor;
   private @Nullable QuorumPeerMonitoringView peerView;
   private boolean executingActions;
   private boolean serving = true;
@@ -91,7 +91,7 @@ public final class ZkWritePipeline {
    * Gives the write pipeline access to the client connections, which are created after it. Must be
    * called before the lane starts.
    */
-  public void setClients(ZkClientConnectionsView clients) {
+  public void setClients(ZkClientConnectionCloser clients) {
     this.clients = clients;
   }
 
@@ -274,7 +274,7 @@ public final class ZkWritePipeline {
    * Switches to quorum mode, in which no client is served until a role is established. Must be
    * called before the lane starts.
    */
-  public void joinEnsemble(QuorumZabActionExecutor executor, QuorumPeerMonitoringView view) {
+  public void joinEnsemble(QuorumModeZabActionExecutor executor, QuorumPeerMonitoringView view) {
     actionExecutor = executor;
     peerView = view;
     flusher.join(executor);
@@ -358,8 +358,8 @@ public final class ZkWritePipeline {
   }
 
   /** Returns an immutable image of the tree and the sessions. */
-  public ZkSnapshotState snapshotImage() {
-    return new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
+  public ZkSnapshotContents snapshotImage() {
+    return new ZkSnapshotContents(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
   }
 
   /**

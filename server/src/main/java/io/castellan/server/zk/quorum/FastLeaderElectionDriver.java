@@ -7,10 +7,10 @@ import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
+import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
 import io.castellan.server.zk.zab.election.FastLeaderElectionOutput;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
-import io.castellan.server.zk.zab.election.ZkElectionCandidateState;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.List;
@@ -28,7 +28,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   private final ZkWritePipeline pipeline;
   private final QuorumPeerConfig config;
   private final QuorumConfigManager quorumConfig;
-  private final QuorumPeerDiskStateManager storage;
+  private final ZabDiskActionExecutor storage;
   private final Listener listener;
   private final ElectionConnectionManager port;
   private final FastLeaderElection election;
@@ -55,7 +55,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
       ZkWritePipeline pipeline,
       QuorumPeerConfig config,
       QuorumConfigManager quorumConfig,
-      QuorumPeerDiskStateManager storage,
+      ZabDiskActionExecutor storage,
       NettyTransport transport,
       Listener listener) {
     this.lane = pipeline.lane();
@@ -74,8 +74,8 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     this.timer = new DeadlineTimer(lane, election::deadlineMs, this::onDeadline);
   }
 
-  private ZkElectionCandidateState candidateState() {
-    return new ZkElectionCandidateState(
+  private FastLeaderElectionCandidate candidateState() {
+    return new FastLeaderElectionCandidate(
         config.quorumConfig().quorumVerifier(),
         pipeline.tree().lastZxid(),
         storage.currentEpoch(),

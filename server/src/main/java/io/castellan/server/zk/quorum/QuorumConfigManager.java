@@ -8,7 +8,7 @@ import io.castellan.server.zk.quorum.election.QuorumElectionAddresses;
 import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.Zxid;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -26,7 +26,7 @@ final class QuorumConfigManager {
   private static final Logger log = LoggerFactory.getLogger(QuorumConfigManager.class);
 
   private final ZkWritePipeline pipeline;
-  private final QuorumConfigState quorumConfig;
+  private final QuorumConfigTracker quorumConfig;
   private final long serverId;
   private final @Nullable ZkDynamicConfigFileWriter files;
   private final QuorumElectionAddresses electionAddresses;

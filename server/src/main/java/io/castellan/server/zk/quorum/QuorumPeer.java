@@ -6,8 +6,8 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
+import io.castellan.server.zk.pipeline.QuorumModeZabActionExecutor;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
-import io.castellan.server.zk.pipeline.QuorumZabActionExecutor;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.store.TxnLogDiffSyncSource;
 import io.castellan.server.zk.zab.ConnectedLearnerRegistry;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * executes the actions that the role returns. Owned by the ensemble lane.
  */
 public final class QuorumPeer
-    implements QuorumZabActionExecutor, QuorumPeerMonitoringView, AutoCloseable {
+    implements QuorumModeZabActionExecutor, QuorumPeerMonitoringView, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeer.class);
   private static final int CLOSE_TIMEOUT_SECONDS = 5;
 
@@ -36,7 +36,7 @@ public final class QuorumPeer
   private final Lane historyLane;
   private final ZkWritePipeline pipeline;
   private final QuorumPeerConfig config;
-  private final QuorumPeerDiskStateManager storage;
+  private final ZabDiskActionExecutor storage;
   private final TxnLogDiffSyncSource syncSource;
   private final QuorumConfigManager quorumConfig;
   private final ZabConnectionManager connections;
@@ -54,7 +54,7 @@ public final class QuorumPeer
   public QuorumPeer(
       ZkWritePipeline pipeline,
       QuorumPeerConfig config,
-      QuorumPeerDiskStateManager storage,
+      ZabDiskActionExecutor storage,
       Lane historyLane,
       RoleFactory roleFactory,
       QuorumMetrics metrics,

@@ -5,7 +5,7 @@ import io.castellan.server.zk.quorum.election.QuorumElectionAddresses;
 import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
 import io.castellan.server.zk.zab.QuorumTimeouts;
 import io.castellan.server.zk.zab.ZabLeaderConfig;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record QuorumPeerConfig(
     long serverId,
-    QuorumConfigState quorumConfig,
+    QuorumConfigTracker quorumConfig,
     @Nullable ZkDynamicConfigFileWriter files,
     ZooRoles roles,
     ZabLeaderConfig leaderConfig,

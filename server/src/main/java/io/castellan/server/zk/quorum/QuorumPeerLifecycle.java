@@ -7,7 +7,7 @@ import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.zab.ForeignEpochDetector;
-import io.castellan.server.zk.zab.PeerEpochAndZxidState;
+import io.castellan.server.zk.zab.PeerEpochsAndZxidRange;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabFollowerRole;
 import io.castellan.server.zk.zab.ZabLeaderRole;
@@ -45,7 +45,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   private final ZkWritePipeline pipeline;
   private final QuorumPeerConfig config;
   private final ZooRoles roleConfig;
-  private final QuorumPeerDiskStateManager storage;
+  private final ZabDiskActionExecutor storage;
   private final QuorumConfigManager quorumConfig;
   private final RoleFactory roleFactory;
   private final ZabConnectionManager connections;
@@ -70,7 +70,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   QuorumPeerLifecycle(
       ZkWritePipeline pipeline,
       QuorumPeerConfig config,
-      QuorumPeerDiskStateManager storage,
+      ZabDiskActionExecutor storage,
       QuorumConfigManager quorumConfig,
       RoleFactory roleFactory,
       ZabConnectionManager connections,
@@ -147,7 +147,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
         result.vote().peerEpoch(),
         result.round());
     metrics.onElected(nowMs() - lookingSinceMs);
-    PeerEpochAndZxidState diskState = storage.diskState(config.serverId());
+    PeerEpochsAndZxidRange diskState = storage.diskState(config.serverId());
     if (result.state() == PeerState.LEADING) {
       becomeLeader(diskState);
     } else {
@@ -167,7 +167,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     tick(roleGeneration);
   }
 
-  private void becomeLeader(PeerEpochAndZxidState diskState) {
+  private void becomeLeader(PeerEpochsAndZxidRange diskState) {
     ZabLeaderRole leaderRole = roleFactory.newLeader(diskState);
     leaderRole.setElectionView(electionDriver::currentEpochOf, electionDriver::wasLookingSince);
     pipeline.setRole(leaderRole);
@@ -175,7 +175,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     connections.setAcceptMode(ZabConnectionManager.AcceptMode.ACCEPTING);
   }
 
-  private void becomeLearner(PeerEpochAndZxidState diskState, long leader) {
+  private void becomeLearner(PeerEpochsAndZxidRange diskState, long leader) {
     syncStartMs = nowMs();
     if (quorumConfig.isObserver()) {
       ZabObserverRole observerRole = roleFactory.newObserver(diskState, leader);

@@ -9,7 +9,7 @@ import io.castellan.server.zk.txn.ZkTxnPreparer;
 import io.castellan.server.zk.zab.CommittedProposalCache;
 import io.castellan.server.zk.zab.LearnerReconfigHandler;
 import io.castellan.server.zk.zab.LearnerSyncReceiver;
-import io.castellan.server.zk.zab.PeerEpochAndZxidState;
+import io.castellan.server.zk.zab.PeerEpochsAndZxidRange;
 import io.castellan.server.zk.zab.ZabFollowerRole;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import io.castellan.server.zk.zab.ZabObserverRole;
@@ -43,7 +43,7 @@ public final class RoleFactory {
     this.preparerFactory = preparerFactory;
   }
 
-  ZabLeaderRole newLeader(PeerEpochAndZxidState diskState) {
+  ZabLeaderRole newLeader(PeerEpochsAndZxidRange diskState) {
     pipeline.sessions().collectTouches(false);
     return new ZabLeaderRole(
         diskState,
@@ -65,7 +65,7 @@ public final class RoleFactory {
         && sessionId >>> SERVER_ID_SHIFT != (config.serverId() & 0xff);
   }
 
-  ZabFollowerRole newFollower(PeerEpochAndZxidState diskState, long leader) {
+  ZabFollowerRole newFollower(PeerEpochsAndZxidRange diskState, long leader) {
     pipeline.sessions().collectTouches(true);
     ZabFollowerRole follower =
         new ZabFollowerRole(
@@ -79,7 +79,7 @@ public final class RoleFactory {
     return follower;
   }
 
-  ZabObserverRole newObserver(PeerEpochAndZxidState diskState, long leader) {
+  ZabObserverRole newObserver(PeerEpochsAndZxidRange diskState, long leader) {
     pipeline.sessions().collectTouches(true);
     ZabObserverRole observer =
         new ZabObserverRole(
@@ -93,7 +93,7 @@ public final class RoleFactory {
     return observer;
   }
 
-  private LearnerSyncReceiver newSyncReceiver(PeerEpochAndZxidState diskState, long leader) {
+  private LearnerSyncReceiver newSyncReceiver(PeerEpochsAndZxidRange diskState, long leader) {
     return new LearnerSyncReceiver(
         diskState,
         committedLog,

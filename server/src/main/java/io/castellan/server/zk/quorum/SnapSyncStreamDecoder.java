@@ -1,7 +1,7 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.StatPersisted;
@@ -57,7 +57,7 @@ final class SnapSyncStreamDecoder {
    * @return the snapshot once it is complete, otherwise null
    * @throws JuteException if the data is not a valid snapshot
    */
-  @Nullable ZkSnapshotState decode(ByteBuf in) {
+  @Nullable ZkSnapshotContents decode(ByteBuf in) {
     JuteReader reader = new JuteReader(in, maxLengthBytes);
     while (part != Part.DONE && decodeNext(in, reader)) {
       // The loop condition does the work: each call to decodeNext decodes one record.
@@ -66,7 +66,7 @@ final class SnapSyncStreamDecoder {
       return null;
     }
     tree.endLoad();
-    return new ZkSnapshotState(zxid, Map.copyOf(tree.sessions()), tree.image());
+    return new ZkSnapshotContents(zxid, Map.copyOf(tree.sessions()), tree.image());
   }
 
   private boolean decodeNext(ByteBuf in, JuteReader reader) {

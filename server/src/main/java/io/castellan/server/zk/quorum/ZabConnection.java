@@ -4,7 +4,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.store.TxnLogDiffSyncSource;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -206,7 +206,7 @@ final class ZabConnection extends ByteToMessageDecoder {
     SnapSyncStreamDecoder decoder = snapshotDecoder;
     if (decoder != null) {
       progressed = true;
-      ZkSnapshotState image = decoder.decode(in);
+      ZkSnapshotContents image = decoder.decode(in);
       if (image != null) {
         snapshotDecoder = null;
         receivedBatch.add(new ZabMessage.Snap(image));
@@ -371,8 +371,8 @@ final class ZabConnection extends ByteToMessageDecoder {
   }
 
   /** Queues a snapshot to be streamed ahead of later packets. Called on the ensemble lane. */
-  void send(ZkSnapshotState image) {
-    add(new SnapSyncChunkedInput(image));
+  void send(ZkSnapshotContents image) {
+    add(new LearnerSnapshotStreamer(image));
   }
 
   /**
@@ -380,7 +380,7 @@ final class ZabConnection extends ByteToMessageDecoder {
    * ensemble lane.
    */
   void sendLogged(Lane reader, TxnLogDiffSyncSource syncSource, long afterZxid, long untilZxid) {
-    add(new DiffSyncChunkedInput(reader, syncSource, channel, afterZxid, untilZxid));
+    add(new LearnerDiffTxnStream(reader, syncSource, channel, afterZxid, untilZxid));
   }
 
   /**

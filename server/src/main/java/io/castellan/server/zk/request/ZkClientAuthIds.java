@@ -29,11 +29,11 @@ final class ZkClientAuthIds {
     LIMIT_EXCEEDED
   }
 
-  private final ZkClientHandlingConfig config;
+  private final ZkSessionAndAuthConfig config;
   private final String ip;
   private List<Id> ids;
 
-  ZkClientAuthIds(ZkClientHandlingConfig config, String ip) {
+  ZkClientAuthIds(ZkSessionAndAuthConfig config, String ip) {
     this.config = config;
     this.ip = ip;
     this.ids = List.of(new Id(IpAuthScheme.NAME, ip));

@@ -5,7 +5,7 @@ import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.ZnodeAclDecisionCache;
 import io.castellan.server.zk.metrics.ZkRequestProcessingMetrics;
 import io.castellan.server.zk.metrics.ZkThrottleMetrics;
-import io.castellan.server.zk.pipeline.ZkClientConnectionsView;
+import io.castellan.server.zk.pipeline.ZkClientConnectionCloser;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.TrackedZkSession;
@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Tracks all client connections of the server and holds the state that they share. Owned by the
  * ensemble lane.
  */
-public final class ZkServerConnectionRegistry implements ZkClientConnectionsView {
+public final class ZkServerConnectionRegistry implements ZkClientConnectionCloser {
   private final ZkWritePipeline ensemble;
-  private final ZkClientHandlingConfig config;
+  private final ZkSessionAndAuthConfig config;
   private final SessionIdGenerator sessionIds;
   private final ZkRequestProcessingMetrics metrics;
   private final ZkOutstandingRequestCounter outstanding;
@@ -38,7 +38,7 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionsView
   private final Map<Long, ZkServerConnectionState> bySession = new HashMap<>();
   private final ZkWriteForwardingPolicy forwardingPolicy;
   private final ZnodeAclDecisionCache aclCache;
-  private ZkSessionAttachListener attachListener = ZkSessionAttachListener.NONE;
+  private ZkSessionConnectionListener attachListener = ZkSessionConnectionListener.NONE;
   private @Nullable ZkAuditLogger audit;
   private long nowNanos;
   private boolean clockIsStale = true;
@@ -49,7 +49,7 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionsView
    * @param sessionIds generates the ids of new sessions
    */
   public ZkServerConnectionRegistry(
-      ZkWritePipeline ensemble, ZkClientHandlingConfig config, SessionIdGenerator sessionIds) {
+      ZkWritePipeline ensemble, ZkSessionAndAuthConfig config, SessionIdGenerator sessionIds) {
     this.ensemble = ensemble;
     this.config = config;
     this.aclCache = new ZnodeAclDecisionCache(config.acls());
@@ -137,7 +137,7 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionsView
     return ensemble;
   }
 
-  ZkClientHandlingConfig config() {
+  ZkSessionAndAuthConfig config() {
     return config;
   }
 
@@ -193,13 +193,13 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionsView
   /**
    * Sets the listener and immediately notifies it of every connection that already has a session.
    */
-  public void setAttachListener(ZkSessionAttachListener listener) {
+  public void setAttachListener(ZkSessionConnectionListener listener) {
     attachListener = listener;
     bySession.values().forEach(client -> notifyAttached(client, listener));
   }
 
   private static void notifyAttached(
-      ZkServerConnectionState client, ZkSessionAttachListener listener) {
+      ZkServerConnectionState client, ZkSessionConnectionListener listener) {
     TrackedZkSession session = client.session();
     if (session != null) {
       listener.onAttached(client, session);

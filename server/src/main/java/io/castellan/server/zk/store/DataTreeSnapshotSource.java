@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.txn.TxnDigest;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts an immutable tree image for writing as a snapshot. */
-record DataTreeSnapshotSource(ZkSnapshotState image) implements ZkSnapshotSource {
+record DataTreeSnapshotSource(ZkSnapshotContents image) implements ZkSnapshotSource {
   @Override
   public long zxid() {
     return image.zxid();

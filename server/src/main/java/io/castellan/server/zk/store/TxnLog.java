@@ -59,7 +59,7 @@ public final class TxnLog implements ZkTxnLogWriter {
   private final ZkTxnLogMetrics metrics;
   private final ByteBuf buffer = Unpooled.directBuffer(WRITE_BUFFER_BYTES);
   private final JuteWriter writer = new JuteWriter(buffer);
-  private final ZkRecoveryFileTracker recoveryFiles = new ZkRecoveryFileTracker();
+  private final MissingZkDataFileDetector recoveryFiles = new MissingZkDataFileDetector();
   private final UnmountedDataDirDetector volumes;
   private long lastZxid;
   private @Nullable PreallocatedTxnLog preallocated;
@@ -106,7 +106,7 @@ public final class TxnLog implements ZkTxnLogWriter {
    * Returns the tracker that records which snapshot and log files a restart needs. This transaction
    * log keeps the tracker up to date.
    */
-  ZkRecoveryFileTracker recoveryFiles() {
+  MissingZkDataFileDetector recoveryFiles() {
     return recoveryFiles;
   }
 

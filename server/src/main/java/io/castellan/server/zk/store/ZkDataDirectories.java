@@ -10,7 +10,7 @@ import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZkSnapshotMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.pipeline.ZkTxnLogWriter;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -162,7 +162,7 @@ public final class ZkDataDirectories implements AutoCloseable {
                 + disk.dataDir()
                 + " to start empty with zookeeper.db.autocreate=false");
       }
-      writeSnapshot(new ZkSnapshotState(0, tree.sessions(), tree.image()));
+      writeSnapshot(new ZkSnapshotContents(0, tree.sessions(), tree.image()));
     }
     layout.deleteInitialize();
     txnLog.recoveryFiles().rescan(layout, tree.lastZxid());
@@ -176,9 +176,9 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /** Returns the storage operations that only a quorum peer needs: epoch files, TRUNC and SNAP. */
-  public QuorumEpochAndSyncStorage quorumPeerStore() {
-    QuorumEpochAndSyncStorage store =
-        new QuorumEpochAndSyncStorage(
+  public QuorumPeerStorage quorumPeerStore() {
+    QuorumPeerStorage store =
+        new QuorumPeerStorage(
             layout,
             new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot()),
             clock::nanoTime,
@@ -222,7 +222,7 @@ public final class ZkDataDirectories implements AutoCloseable {
           missing);
       try {
         restoreDerivedFiles();
-        writeSnapshot(new ZkSnapshotState(tree.lastZxid(), tree.sessions(), tree.image()));
+        writeSnapshot(new ZkSnapshotContents(tree.lastZxid(), tree.sessions(), tree.image()));
       } catch (StorageException e) {
         log.error(
             "Failed to write a ZooKeeper snapshot to replace deleted data files at shutdown;"
@@ -268,7 +268,7 @@ public final class ZkDataDirectories implements AutoCloseable {
   }
 
   /** Writes a snapshot and returns its path. Runs on the snapshot lane. */
-  public Path writeSnapshot(ZkSnapshotState image) {
+  public Path writeSnapshot(ZkSnapshotContents image) {
     return write(image, snapshotConfig, () -> true);
   }
 
@@ -277,7 +277,7 @@ public final class ZkDataDirectories implements AutoCloseable {
    *
    * @param urgent whether a caller is currently waiting
    */
-  public Path writeSnapshot(ZkSnapshotState image, BooleanSupplier urgent) {
+  public Path writeSnapshot(ZkSnapshotContents image, BooleanSupplier urgent) {
     return write(image, snapshotConfig, urgent);
   }
 
@@ -286,11 +286,11 @@ public final class ZkDataDirectories implements AutoCloseable {
    * with the last zxid even if digests are disabled, as in Apache ZooKeeper. Runs on the snapshot
    * lane.
    */
-  public Path writeSnapshotToSend(ZkSnapshotState image) {
+  public Path writeSnapshotToSend(ZkSnapshotContents image) {
     return write(image, snapshotConfig.forExport(), () -> true);
   }
 
-  private Path write(ZkSnapshotState image, ZkSnapshotConfig config, BooleanSupplier urgent) {
+  private Path write(ZkSnapshotContents image, ZkSnapshotConfig config, BooleanSupplier urgent) {
     txnLog.volumes().ensureDirectories();
     txnLog.recoveryFiles().storeGap(layout);
     Path file =

@@ -2,7 +2,7 @@ package io.castellan.server.zk.store;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Membership;
-import io.castellan.server.config.ProposedEnsembleConfigFile;
+import io.castellan.server.config.PendingReconfigFile;
 import io.castellan.server.config.ZkDynamicConfigFile;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A read-only config directory, as is common in containers, does not stop the server or lose the
  * change. The config is then stored in {@code dataDir}, which also holds the log of the reconfig
- * ({@link ProposedEnsembleConfigFile}). Apache ZooKeeper only logs the failure, and counts votes by
- * the old config after a restart.
+ * ({@link PendingReconfigFile}). Apache ZooKeeper only logs the failure, and counts votes by the
+ * old config after a restart.
  */
 public final class ZkDynamicConfigFileWriter {
   private static final Logger log = LoggerFactory.getLogger(ZkDynamicConfigFileWriter.class);
@@ -31,7 +31,7 @@ public final class ZkDynamicConfigFileWriter {
 
   public ZkDynamicConfigFileWriter(Path zooCfg, Path dataDir) {
     this.zooCfg = zooCfg;
-    this.fallbackFile = ProposedEnsembleConfigFile.path(dataDir);
+    this.fallbackFile = PendingReconfigFile.path(dataDir);
   }
 
   /** Copies the operator's zoo.cfg to zoo.cfg.bak before it is first rewritten. */
@@ -109,7 +109,7 @@ public final class ZkDynamicConfigFileWriter {
               + " check that the config directory is writable file={}",
           fallbackFile);
       new CheckpointFile(fallbackFile)
-          .write(ProposedEnsembleConfigFile.text(found.membership(), membership));
+          .write(PendingReconfigFile.text(found.membership(), membership));
     }
     return found.membership().isLike(membership);
   }

@@ -54,7 +54,7 @@ public enum ZkSnapshotCompression {
       case GZ -> new GZIPInputStream(in, BUFFER_BYTES);
       case SNAPPY -> {
         BundledNativeLibraryLoader.requireSnappy();
-        yield new SnappyBlockInput(in);
+        yield new ValidatingSnappyInputStream(in);
       }
     };
   }

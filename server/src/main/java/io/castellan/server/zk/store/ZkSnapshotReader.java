@@ -34,7 +34,7 @@ public final class ZkSnapshotReader {
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final int CLOCK_CHECK_INTERVAL = 1024;
 
-  private final ZkSnapshotJuteInput in;
+  private final ZkSnapshotJuteDecoder in;
   private final SnapshotAndTxnVisitor visitor;
   private final Path file;
   private final long snapshotZxid;
@@ -44,7 +44,7 @@ public final class ZkSnapshotReader {
   private long nextProgressNanos;
 
   private ZkSnapshotReader(
-      ZkSnapshotJuteInput in,
+      ZkSnapshotJuteDecoder in,
       SnapshotAndTxnVisitor visitor,
       ZkDataDirLayout.ZxidFile file,
       LongSupplier nanoTime) {
@@ -81,7 +81,7 @@ public final class ZkSnapshotReader {
     try (InputStream raw = Files.newInputStream(path);
         InputStream in = compression.decompress(raw)) {
       visitor.beginLoad(file.zxid());
-      new ZkSnapshotReader(new ZkSnapshotJuteInput(in, maxLengthBytes), visitor, file, nanoTime)
+      new ZkSnapshotReader(new ZkSnapshotJuteDecoder(in, maxLengthBytes), visitor, file, nanoTime)
           .readAll();
       visitor.endLoad();
     } catch (ZipException e) {

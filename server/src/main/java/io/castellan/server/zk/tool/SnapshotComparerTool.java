@@ -28,7 +28,7 @@ public final class SnapshotComparerTool {
       out.print(SnapshotComparerOptions.USAGE);
       return 0;
     }
-    return CliToolMainFunction.runForExitCode(
+    return CliToolEntryPoint.runForExitCode(
         () -> compare(SnapshotComparerOptions.parse(arguments), in, out), out, err);
   }
 

@@ -47,7 +47,7 @@ public final class SnapshotFormatterTool {
       return EXIT_USAGE;
     }
     Path file = Path.of(arguments.get(arguments.size() - 1));
-    return CliToolMainFunction.runForExitCode(
+    return CliToolEntryPoint.runForExitCode(
         () -> {
           if (json) {
             read(file, new SnapshotZnodeCounter());

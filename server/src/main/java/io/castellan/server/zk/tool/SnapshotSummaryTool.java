@@ -44,7 +44,7 @@ public final class SnapshotSummaryTool {
             node ->
                 node.depth() == 0
                     || (node.descendants() > 0 && (maxDepth == 0 || node.depth() <= maxDepth)));
-    return CliToolMainFunction.runForExitCode(
+    return CliToolEntryPoint.runForExitCode(
         () -> {
           SnapshotFormatterTool.read(Path.of(arguments.get(0)), collector);
           if (collector.subtrees().isEmpty()) {

@@ -34,7 +34,7 @@ public final class TxnLogTool {
    */
   public static int run(
       List<String> arguments, BufferedReader in, PrintStream out, PrintStream err) {
-    return CliToolMainFunction.runForExitCode(
+    return CliToolEntryPoint.runForExitCode(
         () -> {
           TxnLogToolOptions options = TxnLogToolOptions.parse(arguments);
           TxnLogTool tool = new TxnLogTool(options, in, out);

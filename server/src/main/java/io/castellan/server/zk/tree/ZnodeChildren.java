@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A branch has a bitmap of 32 slots and an array that holds only the occupied ones. A slot holds
  * a znode, a deeper branch indexed by the next five hash bits, or, once all bits are used, a {@link
- * ZnodeNameHashCollisionTree} of znodes with equal hashes.
+ * ZnodeHashCollisionBucket} of znodes with equal hashes.
  */
 public final class ZnodeChildren {
   /** The empty set. */
@@ -77,8 +77,8 @@ public final class ZnodeChildren {
     }
     return slot == null
         ? null
-        : ZnodeNameHashCollisionTree.find(
-            (ZnodeNameHashCollisionTree) slot, ZnodeNameCodec.of(path, from, end));
+        : ZnodeHashCollisionBucket.find(
+            (ZnodeHashCollisionBucket) slot, ZnodeNameCodec.of(path, from, end));
   }
 
   private @Nullable Znode findSameName(Znode target, int hash) {
@@ -88,7 +88,7 @@ public final class ZnodeChildren {
     }
     return slot == null
         ? null
-        : ZnodeNameHashCollisionTree.find((ZnodeNameHashCollisionTree) slot, target.nameBytes());
+        : ZnodeHashCollisionBucket.find((ZnodeHashCollisionBucket) slot, target.nameBytes());
   }
 
   /**
@@ -221,13 +221,13 @@ public final class ZnodeChildren {
           return node;
         }
         if (shift >= HASH_BITS) {
-          return ZnodeNameHashCollisionTree.with(ZnodeNameHashCollisionTree.of(other), node);
+          return ZnodeHashCollisionBucket.with(ZnodeHashCollisionBucket.of(other), node);
         }
         return new Branch(0, new Object[0])
             .with(other, ZnodeNameCodec.hash(other.nameBytes()), shift)
             .with(node, hash, shift);
       }
-      return ZnodeNameHashCollisionTree.with((ZnodeNameHashCollisionTree) slot, node);
+      return ZnodeHashCollisionBucket.with((ZnodeHashCollisionBucket) slot, node);
     }
 
     /**
@@ -261,9 +261,8 @@ public final class ZnodeChildren {
             ? last
             : remaining;
       }
-      ZnodeNameHashCollisionTree remaining =
-          ZnodeNameHashCollisionTree.without(
-              (ZnodeNameHashCollisionTree) slot, toRemove.nameBytes());
+      ZnodeHashCollisionBucket remaining =
+          ZnodeHashCollisionBucket.without((ZnodeHashCollisionBucket) slot, toRemove.nameBytes());
       return remaining != null && remaining.isSingle() ? remaining.node() : remaining;
     }
 
@@ -275,7 +274,7 @@ public final class ZnodeChildren {
         } else if (slot instanceof Branch subBranch) {
           subBranch.forEach(visitor);
         } else {
-          ((ZnodeNameHashCollisionTree) slot).forEach(visitor);
+          ((ZnodeHashCollisionBucket) slot).forEach(visitor);
         }
       }
     }

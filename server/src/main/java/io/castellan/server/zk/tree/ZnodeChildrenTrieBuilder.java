@@ -95,9 +95,9 @@ final class ZnodeChildrenTrieBuilder {
     if (shift < ZnodeChildren.HASH_BITS) {
       return branch(nodes, hashes, scratchNodes, scratchHashes, begin, end, shift);
     }
-    ZnodeNameHashCollisionTree collisions = ZnodeNameHashCollisionTree.of(nodes[begin]);
+    ZnodeHashCollisionBucket collisions = ZnodeHashCollisionBucket.of(nodes[begin]);
     for (int i = begin + 1; i < end; i++) {
-      collisions = ZnodeNameHashCollisionTree.with(collisions, nodes[i]);
+      collisions = ZnodeHashCollisionBucket.with(collisions, nodes[i]);
     }
     int[] found = {0};
     collisions.forEach(node -> found[0]++);

@@ -87,7 +87,7 @@ final class ZnodeQuotaTracker {
       return image;
     }
     return writeStats(
-        image, prefix, QuotaStatsTrack.parse(stats.data()).plus(countDelta, bytesDelta));
+        image, prefix, QuotaZnodeData.parse(stats.data()).plus(countDelta, bytesDelta));
   }
 
   /**
@@ -138,11 +138,11 @@ final class ZnodeQuotaTracker {
             countAndBytes[1] += node.dataBytes();
           });
     }
-    return writeStats(image, prefix, QuotaStatsTrack.of(countAndBytes[0], countAndBytes[1]));
+    return writeStats(image, prefix, QuotaZnodeData.of(countAndBytes[0], countAndBytes[1]));
   }
 
   private static ImmutableDataTree writeStats(
-      ImmutableDataTree image, String prefix, QuotaStatsTrack stats) {
+      ImmutableDataTree image, String prefix, QuotaZnodeData stats) {
     DataTreeEditor editor = new DataTreeEditor(image);
     editor.setDataWithoutStatChange(
         statsPath(prefix), stats.toString().getBytes(StandardCharsets.UTF_8));

@@ -51,8 +51,8 @@ public record ZnodeQuotaUsage(String prefix, LimitAndUsage count, LimitAndUsage 
     if (limits == null || stats == null) {
       return null;
     }
-    QuotaStatsTrack limit = QuotaStatsTrack.parse(limits.data());
-    QuotaStatsTrack used = QuotaStatsTrack.parse(stats.data());
+    QuotaZnodeData limit = QuotaZnodeData.parse(limits.data());
+    QuotaZnodeData used = QuotaZnodeData.parse(stats.data());
     return new ZnodeQuotaUsage(
         prefix,
         new LimitAndUsage(used.count(), limit.count(), limit.countHardLimit()),

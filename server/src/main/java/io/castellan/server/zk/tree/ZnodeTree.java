@@ -227,7 +227,7 @@ public final class ZnodeTree {
   }
 
   /** Replaces this server's data tree and sessions with those in a snapshot from another server. */
-  public void load(ZkSnapshotState snapshot) {
+  public void load(ZkSnapshotContents snapshot) {
     beginLoad(snapshot.zxid());
     sessionTimeoutsMs = new HashMap<>(snapshot.sessions());
     ImmutableDataTree.forEachFrom(

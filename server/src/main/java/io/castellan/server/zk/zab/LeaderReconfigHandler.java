@@ -5,7 +5,7 @@ import io.castellan.server.config.ServerLine;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.ReconfigValidator;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import io.castellan.server.zk.zab.quorum.ReconfigResult;
 import io.castellan.server.zk.zab.quorum.ZabQuorumVerifier;
 import io.castellan.zk.protocol.KeeperError;
@@ -25,7 +25,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   private static final long ANY_VERSION = -1;
   private static final long NO_SERVER = -1;
 
-  private final QuorumConfigState quorumConfig;
+  private final QuorumConfigTracker quorumConfig;
   private final long serverId;
   private final ZabLeaderConfig config;
   private final ConnectedLearnerRegistry learners;
@@ -34,7 +34,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   private long wallClockMs;
 
   LeaderReconfigHandler(
-      QuorumConfigState quorumConfig,
+      QuorumConfigTracker quorumConfig,
       long serverId,
       ZabLeaderConfig config,
       ConnectedLearnerRegistry learners) {

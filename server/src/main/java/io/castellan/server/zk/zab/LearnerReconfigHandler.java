@@ -3,7 +3,7 @@ package io.castellan.server.zk.zab;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.castellan.zk.protocol.txn.SetDataTxn;
@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  * server's role.
  */
 public final class LearnerReconfigHandler {
-  private final QuorumConfigState quorumConfig;
+  private final QuorumConfigTracker quorumConfig;
   private final long serverId;
   private final long leader;
   private @Nullable Membership leaderConfig;
 
-  public LearnerReconfigHandler(QuorumConfigState quorumConfig, long serverId, long leader) {
+  public LearnerReconfigHandler(QuorumConfigTracker quorumConfig, long serverId, long leader) {
     this.quorumConfig = quorumConfig;
     this.serverId = serverId;
     this.leader = leader;

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.ArrayDeque;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * running one of these steps too early.
  */
 public final class LearnerSyncReceiver {
-  private final PeerEpochAndZxidState diskState;
+  private final PeerEpochsAndZxidRange diskState;
   private final CommittedProposalCache committedLog;
   private final DataTreeOptions treeOptions;
   private final LearnerReconfigHandler reconfigHandler;
@@ -67,7 +67,7 @@ public final class LearnerSyncReceiver {
   private ZabMessage.@Nullable InformAndActivate reconfig;
 
   public LearnerSyncReceiver(
-      PeerEpochAndZxidState diskState,
+      PeerEpochsAndZxidRange diskState,
       CommittedProposalCache committedLog,
       DataTreeOptions treeOptions,
       LearnerReconfigHandler reconfigHandler) {
@@ -345,10 +345,10 @@ public final class LearnerSyncReceiver {
    * Builds a snapshot from a DIFF that contains the leader's entire history, so that the learner
    * can install that history atomically.
    */
-  private ZkSnapshotState historyAsSnapshot() {
+  private ZkSnapshotContents historyAsSnapshot() {
     ZnodeTree tree = new ZnodeTree(treeOptions);
     history.forEach(tree::apply);
-    return new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
+    return new ZkSnapshotContents(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image());
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -116,7 +116,8 @@ final class LearnerSyncSender {
               case TRUNC -> new ZabMessage.Trunc(plan.zxid());
               case SNAP ->
                   new ZabMessage.Snap(
-                      new ZkSnapshotState(plan.zxid(), Map.copyOf(tree.sessions()), tree.image()));
+                      new ZkSnapshotContents(
+                          plan.zxid(), Map.copyOf(tree.sessions()), tree.image()));
             }));
     if (plan.startsFromTxnLog()) {
       actions.add(

@@ -9,11 +9,10 @@ import java.util.List;
  */
 final class LearnerToLeaderLink {
   private final QuorumTimeouts timeouts;
-  private final LearnerPingSessionSupplier touchedSessions;
+  private final TouchedSessionSupplier touchedSessions;
   private long lastHeardMs;
 
-  LearnerToLeaderLink(
-      QuorumTimeouts timeouts, LearnerPingSessionSupplier touchedSessions, long nowMs) {
+  LearnerToLeaderLink(QuorumTimeouts timeouts, TouchedSessionSupplier touchedSessions, long nowMs) {
     this.timeouts = timeouts;
     this.touchedSessions = touchedSessions;
     this.lastHeardMs = nowMs;

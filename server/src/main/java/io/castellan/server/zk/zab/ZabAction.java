@@ -1,7 +1,7 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.config.Membership;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
@@ -56,7 +56,7 @@ public sealed interface ZabAction {
    * Replaces the log and the data tree with the leader's snapshot. Later actions wait until the
    * snapshot is on disk.
    */
-  record InstallSnapshot(ZkSnapshotState image) implements ZabAction {}
+  record InstallSnapshot(ZkSnapshotContents image) implements ZabAction {}
 
   /**
    * Persists the ensemble config that a reconfig proposes. Later actions wait until it is on disk.

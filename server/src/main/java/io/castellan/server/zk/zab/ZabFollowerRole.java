@@ -44,7 +44,7 @@ public final class ZabFollowerRole implements ZabRole {
   public ZabFollowerRole(
       LearnerSyncReceiver sync,
       QuorumTimeouts timeouts,
-      LearnerPingSessionSupplier sessionSource,
+      TouchedSessionSupplier sessionSource,
       long nowMs) {
     this.sync = sync;
     this.reconfigHandler = sync.reconfigHandler();
@@ -64,7 +64,7 @@ public final class ZabFollowerRole implements ZabRole {
     return observerMaster == null ? null : observerMaster.observers();
   }
 
-  private Map<Long, Integer> touchedSessions(LearnerPingSessionSupplier sessionSource) {
+  private Map<Long, Integer> touchedSessions(TouchedSessionSupplier sessionSource) {
     Map<Long, Integer> localSessions = sessionSource.takeTouchedSessions();
     if (observerMaster == null) {
       return localSessions;

@@ -4,7 +4,7 @@ import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.ZkSessionValidator;
 import io.castellan.server.zk.txn.ZkTxnPreparer;
 import io.castellan.server.zk.txn.ZkWriteRequest;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -36,9 +36,9 @@ public final class ZabLeaderRole implements ZabRole {
    * @param preparerFactory creates the transaction preparer, given this role's session validator
    */
   public ZabLeaderRole(
-      PeerEpochAndZxidState diskState,
+      PeerEpochsAndZxidRange diskState,
       ZabLeaderConfig config,
-      QuorumConfigState quorumConfig,
+      QuorumConfigTracker quorumConfig,
       ZnodeTree tree,
       CommittedProposalCache committedLog,
       LeaderSessionTracker sessions,

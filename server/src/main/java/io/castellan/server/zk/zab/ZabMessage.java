@@ -1,6 +1,6 @@
 package io.castellan.server.zk.zab;
 
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.Map;
@@ -75,7 +75,7 @@ public sealed interface ZabMessage {
   record Trunc(long zxid) implements ZabMessage {}
 
   /** SNAP: a snapshot that replaces the learner's entire state. */
-  record Snap(ZkSnapshotState image) implements ZabMessage {}
+  record Snap(ZkSnapshotContents image) implements ZabMessage {}
 
   /** A message from the leader about a single transaction. */
   sealed interface TxnMessage extends ZabMessage {

@@ -26,7 +26,7 @@ public final class ZabObserverRole implements ZabRole {
   public ZabObserverRole(
       LearnerSyncReceiver sync,
       QuorumTimeouts timeouts,
-      LearnerPingSessionSupplier sessionSource,
+      TouchedSessionSupplier sessionSource,
       long nowMs) {
     this.sync = sync;
     this.reconfigHandler = sync.reconfigHandler();

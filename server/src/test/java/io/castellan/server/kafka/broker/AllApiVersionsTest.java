@@ -24,7 +24,7 @@ import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +76,7 @@ class AllApiVersionsTest {
     broker =
         KafkaBroker.start(
             config,
-            transport -> ZkServerAddressesAndTransport.tcp(transport, List.of(zooKeeper.address())),
+            transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper.address())),
             Clock.SYSTEM,
             (lane, failure) -> laneFailure.set(failure),
             () -> laneFailure.set(new AssertionError("all log directories are offline")));

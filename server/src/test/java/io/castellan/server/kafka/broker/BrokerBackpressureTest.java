@@ -43,8 +43,8 @@ class BrokerBackpressureTest {
             new ConnectionQuotas.Config(
                 2, 100, Map.of(), Integer.MAX_VALUE, Map.of(), Map.of(), null),
             Clock.SYSTEM);
-    try (NoZooKeeperTestBroker broker =
-            new NoZooKeeperTestBroker(
+    try (TestBrokerWithoutZooKeeper broker =
+            new TestBrokerWithoutZooKeeper(
                 dir,
                 ListenerContext.of(
                     limits,
@@ -70,8 +70,8 @@ class BrokerBackpressureTest {
   void requestsOverQueueLimitAreDelayedButAllSucceed() throws Exception {
     int clients = 6;
     int requests = 40;
-    try (NoZooKeeperTestBroker broker =
-        new NoZooKeeperTestBroker(
+    try (TestBrokerWithoutZooKeeper broker =
+        new TestBrokerWithoutZooKeeper(
             dir,
             ListenerContext.of(
                 ConnectionQuotas.none(),
@@ -113,9 +113,9 @@ class BrokerBackpressureTest {
             ConnectionQuotas.none(),
             new QueuedProduceRequestLimiter(1, 1),
             UnfinishedFrames.unbounded());
-    try (NoZooKeeperTestBroker broker = new NoZooKeeperTestBroker(dir, listenerContext)) {
+    try (TestBrokerWithoutZooKeeper broker = new TestBrokerWithoutZooKeeper(dir, listenerContext)) {
       broker.createTopic("t", 1, Map.of());
-      broker.createTopic("slow", 1, List.of(NoZooKeeperTestBroker.BROKER, 9), Map.of());
+      broker.createTopic("slow", 1, List.of(TestBrokerWithoutZooKeeper.BROKER, 9), Map.of());
       try (RawKafkaClient blockedProducer = new RawKafkaClient(broker.address());
           RawKafkaClient other = new RawKafkaClient(broker.address())) {
         produce(blockedProducer, "slow", PartitionAppendRequest.ACKS_ALL);

@@ -40,12 +40,12 @@ class FetchDownConversionTest {
   private static final long TIME = 1_600_000_000_000L;
 
   @TempDir Path dir;
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
   private RawKafkaClient client;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
     client = new RawKafkaClient(broker.address());
   }
 

@@ -27,12 +27,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FetchMinBytesTest {
   private static final int BATCH_BYTES = 1070;
 
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
   private RawKafkaClient client;
 
   @BeforeEach
   void start(@TempDir Path dir) throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
     broker.createTopic("t", 1, Map.of());
     client = new RawKafkaClient(broker.address());
     append(5);

@@ -16,7 +16,7 @@ class FollowerListOffsetsTest {
 
   @Test
   void followerServesListOffsetsOnlyToDebuggingReplicaId() throws Exception {
-    try (NoZooKeeperTestBroker broker = new NoZooKeeperTestBroker(dir);
+    try (TestBrokerWithoutZooKeeper broker = new TestBrokerWithoutZooKeeper(dir);
         RawKafkaClient client = new RawKafkaClient(broker.address())) {
       broker.createTopic("t", 1, Map.of());
       broker.becomeFollower("t", 9);

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,7 @@ class GroupConfigCacheTest {
   }
 
   private void set(String group, Map<String, String> config) {
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.putEntityConfig("groups/" + group, config);
     cluster = cluster.apply(delta);
   }

@@ -33,9 +33,9 @@ class IdlePartitionReplicationTest {
 
   @Test
   void incrementalFetchOfIdlePartitionReturnsNewRecordsAndOffsetChanges() throws Exception {
-    try (NoZooKeeperTestBroker broker = new NoZooKeeperTestBroker(dir);
+    try (TestBrokerWithoutZooKeeper broker = new TestBrokerWithoutZooKeeper(dir);
         RawKafkaClient client = new RawKafkaClient(broker.address())) {
-      broker.createTopic("t", 3, List.of(NoZooKeeperTestBroker.BROKER, FOLLOWER), Map.of());
+      broker.createTopic("t", 3, List.of(TestBrokerWithoutZooKeeper.BROKER, FOLLOWER), Map.of());
       session =
           fetch(client, 0, fetchPartition(0, 0), fetchPartition(1, 0), fetchPartition(2, 0))
               .sessionId();
@@ -74,7 +74,7 @@ class IdlePartitionReplicationTest {
     throw new AssertionError("the follower did not receive the update within a minute");
   }
 
-  private static void produce(NoZooKeeperTestBroker broker) throws Exception {
+  private static void produce(TestBrokerWithoutZooKeeper broker) throws Exception {
     try (KafkaProducer<String, String> producer =
         new KafkaProducer<>(
             Map.of("bootstrap.servers", broker.bootstrap(), "acks", "1"),

@@ -21,8 +21,8 @@ class LegacyFollowerFetchTest {
   /** Down-converted records would make the follower's log differ from the leader's. */
   @Test
   void neverDownConvertsForFollowers() throws Exception {
-    try (NoZooKeeperTestBroker broker = new NoZooKeeperTestBroker(dir)) {
-      broker.createTopic("t", 1, List.of(NoZooKeeperTestBroker.BROKER, FOLLOWER), Map.of());
+    try (TestBrokerWithoutZooKeeper broker = new TestBrokerWithoutZooKeeper(dir)) {
+      broker.createTopic("t", 1, List.of(TestBrokerWithoutZooKeeper.BROKER, FOLLOWER), Map.of());
       try (RawKafkaClient client = new RawKafkaClient(broker.address())) {
         assertEquals(ErrorCode.UNSUPPORTED_VERSION, fetch(client, 3, FOLLOWER));
         assertEquals(ErrorCode.NONE, fetch(client, 4, FOLLOWER));

@@ -24,14 +24,14 @@ class MalformedKafkaRequestTest {
   private static final short API_VERSIONS = 18;
 
   @TempDir Path dir;
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
   private Socket socket;
   private DataOutputStream out;
   private DataInputStream in;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
     connect();
   }
 

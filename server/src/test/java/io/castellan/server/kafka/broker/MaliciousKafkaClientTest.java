@@ -46,11 +46,11 @@ class MaliciousKafkaClientTest {
   private static final byte[] EXTREMES = {0, 1, -1, Byte.MIN_VALUE, Byte.MAX_VALUE};
 
   @TempDir Path dir;
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
     broker.createTopic(SampleKafkaRequests.TOPIC, 2, Map.of());
   }
 
@@ -151,8 +151,8 @@ class MaliciousKafkaClientTest {
             ConnectionQuotas.none(), QueuedProduceRequestLimiter.unbounded(), unfinished);
     long before = usedDirectBytes();
     List<Socket> sockets = new ArrayList<>();
-    try (NoZooKeeperTestBroker bounded =
-            new NoZooKeeperTestBroker(dir.resolve("bounded"), listenerContext);
+    try (TestBrokerWithoutZooKeeper bounded =
+            new TestBrokerWithoutZooKeeper(dir.resolve("bounded"), listenerContext);
         RawKafkaClient goodClient = new RawKafkaClient(bounded.address())) {
       for (int i = 0; i < 20; i++) {
         Socket socket = new Socket(bounded.address().getAddress(), bounded.address().getPort());

@@ -42,7 +42,7 @@ class PageCacheMissFetchTest {
 
   private final Random random = new Random(1);
   @TempDir Path dir;
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
   private RawKafkaClient client;
 
   @BeforeEach
@@ -54,7 +54,7 @@ class PageCacheMissFetchTest {
   }
 
   private void start() throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
     broker.createTopic("t", PARTITIONS, Map.of());
     client = new RawKafkaClient(broker.address());
   }

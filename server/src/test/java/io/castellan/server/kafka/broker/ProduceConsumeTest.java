@@ -41,11 +41,11 @@ class ProduceConsumeTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path dir;
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
   }
 
   @AfterEach
@@ -240,8 +240,9 @@ class ProduceConsumeTest {
       consumer.seekToBeginning(List.of(partition));
       assertEquals("7", text(read(consumer, 3).get(0).value()));
       var described =
-          admin.describeLogDirs(List.of(NoZooKeeperTestBroker.BROKER)).allDescriptions().get();
-      var directory = getOrFail(getOrFail(described, NoZooKeeperTestBroker.BROKER), dir.toString());
+          admin.describeLogDirs(List.of(TestBrokerWithoutZooKeeper.BROKER)).allDescriptions().get();
+      var directory =
+          getOrFail(getOrFail(described, TestBrokerWithoutZooKeeper.BROKER), dir.toString());
       assertEquals(1, directory.replicaInfos().size());
     }
   }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -60,7 +60,7 @@ class ReplicationThrottleConfigTest {
   }
 
   private void setThrottledReplicas(String replicas) {
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.putTopicConfig("t", Map.of("follower.replication.throttled.replicas", replicas));
     image = image.apply(delta);
   }

@@ -67,9 +67,9 @@ record SampleKafkaRequests(Uuid topicId) {
               new ApiVersions.Request("test", "1.0", null, -1),
               new ApiVersions.Request("-", "", null, -1),
               new ApiVersions.Request("test", "1.0", "another cluster", 77));
-      case "StreamsGroupHeartbeat" -> SampleStreamsRequests.heartbeats();
-      case "StreamsGroupDescribe" -> SampleStreamsRequests.describe();
-      case "StreamsGroupTopologyDescriptionUpdate" -> SampleStreamsRequests.describeTopology();
+      case "StreamsGroupHeartbeat" -> StreamsGroupRequestSamples.heartbeats();
+      case "StreamsGroupDescribe" -> StreamsGroupRequestSamples.describe();
+      case "StreamsGroupTopologyDescriptionUpdate" -> StreamsGroupRequestSamples.describeTopology();
       case "Metadata" -> metadata(version);
       case "Produce" -> produce(version);
       case "Fetch" -> fetch(version);
@@ -148,12 +148,12 @@ record SampleKafkaRequests(Uuid topicId) {
           List.of(
               new DeleteGroups.Request(List.of()),
               new DeleteGroups.Request(List.of("group-to-delete", UNKNOWN, "")));
-      case "ControlledShutdown" -> SampleRequestsToController.controlledShutdown();
-      case "AllocateProducerIds" -> SampleRequestsToController.allocateProducerIds();
-      case "ElectLeaders" -> SampleRequestsToController.electLeaders();
-      case "AlterPartitionReassignments" -> SampleRequestsToController.alterReassignments();
-      case "ListPartitionReassignments" -> SampleRequestsToController.listReassignments();
-      case "AlterPartition" -> SampleRequestsToController.alterPartition(version, topicId);
+      case "ControlledShutdown" -> SampleControllerApiRequests.controlledShutdown();
+      case "AllocateProducerIds" -> SampleControllerApiRequests.allocateProducerIds();
+      case "ElectLeaders" -> SampleControllerApiRequests.electLeaders();
+      case "AlterPartitionReassignments" -> SampleControllerApiRequests.alterReassignments();
+      case "ListPartitionReassignments" -> SampleControllerApiRequests.listReassignments();
+      case "AlterPartition" -> SampleControllerApiRequests.alterPartition(version, topicId);
       case "LeaderAndIsr" -> SampleControllerToBrokerRequests.leaderAndIsr(version);
       case "StopReplica" -> SampleControllerToBrokerRequests.stopReplica(version);
       case "UpdateMetadata" -> SampleControllerToBrokerRequests.updateMetadata();

@@ -6,7 +6,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.ZooKeeperServer;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -74,7 +74,7 @@ final class SingleBrokerTestCluster implements AutoCloseable {
     properties.putAll(extraConfig);
     return KafkaBroker.start(
         BrokerConfig.of(properties),
-        zkTransport -> ZkServerAddressesAndTransport.tcp(zkTransport, List.of(zooKeeper.address())),
+        zkTransport -> ZkClientConnectionConfig.tcp(zkTransport, List.of(zooKeeper.address())),
         Clock.SYSTEM,
         (lane, failure) -> laneFailure.set(failure),
         () -> laneFailure.set(new AssertionError("all log directories are offline")));

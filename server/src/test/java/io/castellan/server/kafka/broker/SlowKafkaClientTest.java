@@ -39,11 +39,11 @@ class SlowKafkaClientTest {
   private static final int FOREVER_MS = Integer.MAX_VALUE;
 
   @TempDir Path dir;
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
     broker.createTopic("t", 1, Map.of("max.message.bytes", "2000000"));
     broker.createTopic("empty", 1, Map.of());
   }
@@ -138,7 +138,7 @@ class SlowKafkaClientTest {
   @Test
   void idleTimeoutClosesIdleConnectionButNotDelayedFetch() throws Exception {
     broker.close();
-    broker = new NoZooKeeperTestBroker(dir, ListenerContext.unlimited(), 200);
+    broker = new TestBrokerWithoutZooKeeper(dir, ListenerContext.unlimited(), 200);
     broker.createTopic("empty", 1, Map.of());
     try (Socket idle = new Socket();
         RawKafkaClient waiting = new RawKafkaClient(broker.address())) {
@@ -161,7 +161,7 @@ class SlowKafkaClientTest {
   void slowReaderIsNotClosedAsIdle() throws Exception {
     fill();
     broker.close();
-    broker = new NoZooKeeperTestBroker(dir, ListenerContext.unlimited(), 1_000);
+    broker = new TestBrokerWithoutZooKeeper(dir, ListenerContext.unlimited(), 1_000);
     broker.createTopic("t", 1, Map.of("max.message.bytes", "2000000"));
     try (RawKafkaClient client = new RawKafkaClient(broker.address());
         Socket slow = new Socket()) {

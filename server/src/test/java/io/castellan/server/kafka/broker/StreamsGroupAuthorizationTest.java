@@ -82,7 +82,7 @@ class StreamsGroupAuthorizationTest {
                 StreamsGroupHeartbeat.Response.class,
                 ApiKey.STREAMS_GROUP_HEARTBEAT,
                 0,
-                SampleStreamsRequests.heartbeats().get(0))
+                StreamsGroupRequestSamples.heartbeats().get(0))
             .errorCode());
   }
 
@@ -93,7 +93,7 @@ class StreamsGroupAuthorizationTest {
             StreamsGroupDescribe.Response.class,
             ApiKey.STREAMS_GROUP_DESCRIBE,
             0,
-            SampleStreamsRequests.describe().get(0))
+            StreamsGroupRequestSamples.describe().get(0))
         .groups()
         .get(0);
   }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,7 +96,7 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     KafkaBroker broker =
         KafkaBroker.start(
             configModifier.apply(BrokerConfig.of(properties)),
-            transport -> ZkServerAddressesAndTransport.tcp(transport, List.of(zooKeeper.address())),
+            transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper.address())),
             Clock.SYSTEM,
             (lane, failure) -> laneFailure.set(failure),
             () -> laneFailure.set(new AssertionError("all log directories are offline")));

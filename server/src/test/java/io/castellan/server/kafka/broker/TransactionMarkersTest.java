@@ -35,11 +35,11 @@ class TransactionMarkersTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
   @TempDir Path dir;
-  private NoZooKeeperTestBroker broker;
+  private TestBrokerWithoutZooKeeper broker;
 
   @BeforeEach
   void start() throws Exception {
-    broker = new NoZooKeeperTestBroker(dir);
+    broker = new TestBrokerWithoutZooKeeper(dir);
     broker.createTopic("t", 1, Map.of());
   }
 

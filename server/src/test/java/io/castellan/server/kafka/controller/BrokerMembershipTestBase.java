@@ -12,7 +12,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
@@ -21,8 +21,8 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.CreateMode;
@@ -79,7 +79,7 @@ public abstract class BrokerMembershipTestBase {
     zookeeper = new EmbeddedApacheZooKeeper(zkDir);
     toolClient =
         ZkClient.start(
-            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(zookeeper.address())),
             new ZkClientSettings("", 5000),
             toolLane,
             new NoOpSessionListener());
@@ -110,7 +110,7 @@ public abstract class BrokerMembershipTestBase {
     BrokerLifecycle broker =
         BrokerLifecycle.connect(
             settings,
-            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             lane,
             sessionFile);
@@ -277,7 +277,7 @@ public abstract class BrokerMembershipTestBase {
    * epoch is higher than the previous one.
    */
   public static final class RecordingStateChangeApplier implements ReplicaStateChangeApplier {
-    private final BlockingQueue<LeaderAndIsrState> received = new LinkedBlockingQueue<>();
+    private final BlockingQueue<LeaderAndIsrPartitionState> received = new LinkedBlockingQueue<>();
     private final BlockingQueue<ErrorCode> results = new LinkedBlockingQueue<>();
     public final BlockingQueue<String> stopped = new LinkedBlockingQueue<>();
     private final Map<TopicPartition, Integer> epochs = new ConcurrentHashMap<>();
@@ -285,7 +285,7 @@ public abstract class BrokerMembershipTestBase {
     private final BlockingQueue<Runnable> onTopicConfig = new LinkedBlockingQueue<>();
     public volatile String lastConfig = "";
 
-    public LeaderAndIsrState nextLeaderAndIsr() throws InterruptedException {
+    public LeaderAndIsrPartitionState nextLeaderAndIsr() throws InterruptedException {
       return requireNonNull(received.poll(10, TimeUnit.SECONDS));
     }
 
@@ -303,7 +303,8 @@ public abstract class BrokerMembershipTestBase {
     }
 
     @Override
-    public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState leaderAndIsr) {
+    public CompletionStage<ErrorCode> becomeLeaderOrFollower(
+        LeaderAndIsrPartitionState leaderAndIsr) {
       Integer currentEpoch = epochs.get(leaderAndIsr.topicPartition());
       epochs.merge(leaderAndIsr.topicPartition(), leaderAndIsr.leaderEpoch(), Math::max);
       ErrorCode result =

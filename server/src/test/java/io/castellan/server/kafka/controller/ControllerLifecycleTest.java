@@ -9,8 +9,8 @@ import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -29,7 +29,7 @@ final class ControllerLifecycleTest extends BrokerMembershipTestBase {
     BlockingQueue<String> events = new LinkedBlockingQueue<>();
     try (ZkClient client =
         ZkClient.start(
-            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(zookeeper.address())),
             new ZkClientSettings("", 5000),
             lane,
             new NoOpSessionListener())) {

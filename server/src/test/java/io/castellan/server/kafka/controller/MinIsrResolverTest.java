@@ -3,8 +3,8 @@ package io.castellan.server.kafka.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,7 @@ class MinIsrResolverTest {
   private static final BrokerImage MIN_ISR_2 = new BrokerImage(1, 1, List.of(), null, false, 2);
   private static final BrokerImage MIN_ISR_1 = new BrokerImage(2, 1, List.of(), null, false, 1);
 
-  private final ClusterDelta configs = new ClusterDelta();
+  private final ClusterMetadataDelta configs = new ClusterMetadataDelta();
 
   private int resolve(BrokerImage... replicas) {
     return MinIsrResolver.resolve(ClusterImage.empty("c").apply(configs), "t", List.of(replicas));

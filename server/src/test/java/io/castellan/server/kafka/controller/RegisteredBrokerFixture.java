@@ -7,14 +7,14 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +50,7 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
     lifecycle =
         BrokerLifecycle.connect(
             BrokerMembershipConfig.of(config),
-            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             lane,
             null);
@@ -104,7 +104,8 @@ public final class RegisteredBrokerFixture implements AutoCloseable {
   /** Completes every request successfully without doing anything. */
   private static final class NoOpStateChangeApplier implements ReplicaStateChangeApplier {
     @Override
-    public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState leaderAndIsr) {
+    public CompletionStage<ErrorCode> becomeLeaderOrFollower(
+        LeaderAndIsrPartitionState leaderAndIsr) {
       return CompletableFuture.completedStage(ErrorCode.NONE);
     }
 

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.derived.RebuildableKeyValueStore;
-import io.castellan.server.derived.RebuildableKeyValueStoreFactory;
+import io.castellan.server.derived.CheckpointKeyValueStore;
+import io.castellan.server.derived.CheckpointKeyValueStoreFactory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -102,7 +102,8 @@ class CoordinatorCheckpointStoreTest {
     }
     batch.finish();
     int[] checks = {0};
-    LatestRecordsByKey latest = new LatestRecordsByKey(Long.MAX_VALUE, () -> ++checks[0] > 5);
+    CompactedCoordinatorRecords latest =
+        new CompactedCoordinatorRecords(Long.MAX_VALUE, () -> ++checks[0] > 5);
     assertThrows(CancellationException.class, () -> latest.readLog(log, PARTITION, 0));
     assertEquals(5, latest.count());
   }
@@ -212,11 +213,12 @@ class CoordinatorCheckpointStoreTest {
 
   @Test
   void readerDetectsConcurrentCheckpointRewrite() {
-    LatestRecordsByKey latest = new LatestRecordsByKey(Long.MAX_VALUE, () -> false);
+    CompactedCoordinatorRecords latest =
+        new CompactedCoordinatorRecords(Long.MAX_VALUE, () -> false);
     append(1, "a", "1");
     latest.readLog(log, PARTITION, 0);
-    try (RebuildableKeyValueStore store =
-        RebuildableKeyValueStoreFactory.open(directory.resolve("checkpoints"))) {
+    try (CheckpointKeyValueStore store =
+        CheckpointKeyValueStoreFactory.open(directory.resolve("checkpoints"))) {
       CoordinatorCheckpoint checkpoint = new CoordinatorCheckpoint("topic", PARTITION, log, store);
       checkpoint.write(latest, 1);
       assertEquals(1, checkpoint.restore(this::onRecord));
@@ -232,7 +234,7 @@ class CoordinatorCheckpointStoreTest {
     append(1, "a", "1");
     append(1, "a", "2");
     append(1, "b", "3");
-    LatestRecordsByKey latest = new LatestRecordsByKey(200, () -> false);
+    CompactedCoordinatorRecords latest = new CompactedCoordinatorRecords(200, () -> false);
     assertThrows(CancellationException.class, () -> latest.readLog(log, PARTITION, 0));
   }
 

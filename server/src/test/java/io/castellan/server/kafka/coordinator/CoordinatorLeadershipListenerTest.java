@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.ManualClock;
@@ -92,7 +92,7 @@ class CoordinatorLeadershipListenerTest {
 
   private ErrorCode applyLeaderAndIsr(int leader, int epoch) {
     leadership.becomeLeaderOrFollower(
-        new LeaderAndIsrState(
+        new LeaderAndIsrPartitionState(
             PARTITION,
             new Uuid(1, 2),
             leader,
@@ -124,7 +124,7 @@ class CoordinatorLeadershipListenerTest {
     ErrorCode outcome = ErrorCode.NONE;
 
     @Override
-    public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrState state) {
+    public CompletionStage<ErrorCode> becomeLeaderOrFollower(LeaderAndIsrPartitionState state) {
       return CompletableFuture.completedFuture(outcome);
     }
 
@@ -154,13 +154,16 @@ class CoordinatorLeadershipListenerTest {
 
     @Override
     public void onLoaded(
-        int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {}
+        int leaderEpoch,
+        OpenTransactionRecordKeys pending,
+        long nowMs,
+        CoordinatorRecordsAndResponses out) {}
 
     @Override
     public void onTransactionCommitted(long nowMs) {}
 
     @Override
-    public void onUnloaded(long nowMs, CoordinatorEffects out) {}
+    public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {}
 
     @Override
     public long wakeAtMs() {
@@ -168,6 +171,6 @@ class CoordinatorLeadershipListenerTest {
     }
 
     @Override
-    public void onTime(long nowMs, CoordinatorEffects out) {}
+    public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {}
   }
 }

@@ -98,7 +98,10 @@ class CoordinatorRuntimeTest {
 
     @Override
     public void onLoaded(
-        int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {
+        int leaderEpoch,
+        OpenTransactionRecordKeys pending,
+        long nowMs,
+        CoordinatorRecordsAndResponses out) {
       if (events.contains("a=contradiction")) {
         throw new IllegalStateException("inconsistent state for key a");
       }
@@ -111,7 +114,7 @@ class CoordinatorRuntimeTest {
     }
 
     @Override
-    public void onUnloaded(long nowMs, CoordinatorEffects out) {
+    public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
       events.add("unloaded");
     }
 
@@ -121,7 +124,7 @@ class CoordinatorRuntimeTest {
     }
 
     @Override
-    public void onTime(long nowMs, CoordinatorEffects out) {
+    public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
       events.add("alarm");
       wakeAtMs = Long.MAX_VALUE;
     }

@@ -65,7 +65,7 @@ final class FakeCoordinatorLog implements CoordinatorLog {
   }
 
   @Override
-  public @Nullable LogPrefixFingerprint prefix(int partition, long offset) {
-    return new LogPrefixFingerprint(topicId, 0, leaderEpoch, offset);
+  public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
+    return new CoordinatorLogOffsetAndEpoch(topicId, 0, leaderEpoch, offset);
   }
 }

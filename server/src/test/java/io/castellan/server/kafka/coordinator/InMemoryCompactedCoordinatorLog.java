@@ -154,7 +154,7 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
     CoordinatorLoader loader =
         new CoordinatorLoader(new LenientCoordinatorRecordReplayer("", 0, shard, new LongAdder()));
     read(0, 0, FetchIsolation.LOG_END, loader);
-    shard.onLoaded(0, loader.openTransactions(), 1, new CoordinatorEffects());
+    shard.onLoaded(0, loader.openTransactions(), 1, new CoordinatorRecordsAndResponses());
   }
 
   @Override
@@ -187,7 +187,7 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
   }
 
   @Override
-  public @Nullable LogPrefixFingerprint prefix(int partition, long offset) {
+  public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
     return null;
   }
 }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
@@ -42,7 +42,7 @@ class JoinGroupMetadataMemoryLimiterTest {
             GroupMetricsListener.NOOP,
             () -> ErrorCode.NONE,
             budget);
-    shard.onLoaded(0, OpenTransactionRecordKeys.NONE, 0, new CoordinatorEffects());
+    shard.onLoaded(0, OpenTransactionRecordKeys.NONE, 0, new CoordinatorRecordsAndResponses());
     return shard;
   }
 
@@ -63,7 +63,7 @@ class JoinGroupMetadataMemoryLimiterTest {
             false,
             true);
     List<ClassicJoinGroupResult> results = new ArrayList<>();
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.classic().join(groupId, request, results::add, 0, out);
     out.responses().forEach(Runnable::run);
     return results.get(0);
@@ -98,19 +98,21 @@ class JoinGroupMetadataMemoryLimiterTest {
 
   @Test
   void leaveGroupFreesMemoryReservedForMemberMetadata() {
-    firstShard.classic().leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorEffects());
+    firstShard
+        .classic()
+        .leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorRecordsAndResponses());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
   void memberSessionExpiryFreesMemoryReservedForItsMetadata() {
-    firstShard.onTime(SESSION_MS + 1, new CoordinatorEffects());
+    firstShard.onTime(SESSION_MS + 1, new CoordinatorRecordsAndResponses());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
   void unloadingCoordinatorShardFreesMemoryReservedForMemberMetadata() {
-    firstShard.onUnloaded(0, new CoordinatorEffects());
+    firstShard.onUnloaded(0, new CoordinatorRecordsAndResponses());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 }

@@ -22,7 +22,7 @@ import io.castellan.server.kafka.network.KafkaApiHandlerBinding;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaConnectionAuthenticator;
 import io.castellan.server.kafka.network.KafkaConnectionIdentity;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
 import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.network.RequestContext;
@@ -136,7 +136,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
         .handle(
             context,
             request,
-            new KafkaResponder<>() {
+            new KafkaRequestResponder<>() {
               @Override
               public void send(R response) {
                 responseThread = Thread.currentThread().getName();

@@ -84,7 +84,7 @@ class InterBrokerClientTest {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new InterBrokerChannelSecurity(
+            new InterBrokerTlsSaslInitializer(
                 null,
                 new PasswordSaslClientLogin("PLAIN", "kafka", "", "broker", "secret"),
                 1,
@@ -132,7 +132,7 @@ class InterBrokerClientTest {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new InterBrokerChannelSecurity(null, blockingLogin, 0, Codecs.interpreted()));
+            new InterBrokerTlsSaslInitializer(null, blockingLogin, 0, Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
     CompletableFuture<Short> response = sendStopReplica(1);
     try (Socket socket = peer.accept()) {

@@ -8,11 +8,11 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.cleaner.CleanableRange;
 import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
-import io.castellan.server.kafka.log.cleaner.LogCompaction;
+import io.castellan.server.kafka.log.cleaner.LogCompactionPass;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
-import io.castellan.server.simulation.files.SimulatedDiskChangeJournal;
+import io.castellan.server.simulation.files.SimulatedDiskJournal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -70,7 +70,7 @@ final class PartitionLogCrashWorkload {
       new LogCleanerThreadResources.Limits(1 << 16, 0.9, 1000);
 
   private final Random random;
-  private final SimulatedDiskChangeJournal journal;
+  private final SimulatedDiskJournal journal;
   private final LogDirectory directory;
   private final TopicConfig config;
   private PartitionLog log;
@@ -84,7 +84,7 @@ final class PartitionLogCrashWorkload {
   private int epoch;
 
   PartitionLogCrashWorkload(
-      long seed, SimulatedDiskChangeJournal journal, Path root, TopicConfig config) {
+      long seed, SimulatedDiskJournal journal, Path root, TopicConfig config) {
     this.random = new Random(seed);
     this.journal = journal;
     this.config = config;
@@ -294,8 +294,8 @@ final class PartitionLogCrashWorkload {
     checkpoint();
     try (LogCleanerThreadResources resources =
             new LogCleanerThreadResources(LIMITS, bytes -> {}, () -> false);
-        LogCompaction compaction =
-            LogCompaction.begin(log, config, range, resources, PartitionLogFixture.NOW)) {
+        LogCompactionPass compaction =
+            LogCompactionPass.begin(log, config, range, resources, PartitionLogFixture.NOW)) {
       while (compaction.hasNext()) {
         log.replaceSegments(compaction.cleanNext(log.lastRecords()), PartitionLogFixture.NOW);
       }

@@ -61,9 +61,10 @@ class PartitionLogRecoveryFuzzTest implements FuzzTarget {
       test.log.maybeWriteRecoveryMark(0);
       test.append(PartitionLogFixture.producerBatch(9, 0, 0, true, "open transaction"), 2);
       logEndOffset = test.log.logEndOffset();
-      byte[] mark = Files.readAllBytes(test.directory.resolve(MidSegmentRecoveryPointFile.FILE));
+      byte[] mark =
+          Files.readAllBytes(test.directory.resolve(ActiveSegmentRecoveryCheckpoint.FILE));
       test.log.close();
-      Files.write(test.directory.resolve(MidSegmentRecoveryPointFile.FILE), mark);
+      Files.write(test.directory.resolve(ActiveSegmentRecoveryCheckpoint.FILE), mark);
       PartitionMetadataFile.write(test.directory, new Uuid(1, 2));
       new OffsetCheckpointFile(test.directory.resolve(CHECKPOINT_FILE))
           .write(Map.of(PartitionLogFixture.PARTITION, 6L));
@@ -149,7 +150,7 @@ class PartitionLogRecoveryFuzzTest implements FuzzTarget {
     int crcPosition =
         name.endsWith(".snapshot")
             ? 2
-            : name.equals(MidSegmentRecoveryPointFile.FILE) ? 0 : content.length;
+            : name.equals(ActiveSegmentRecoveryCheckpoint.FILE) ? 0 : content.length;
     if (crcPosition + Integer.BYTES <= content.length) {
       CRC32C crc = new CRC32C();
       crc.update(

@@ -14,7 +14,7 @@ import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.zk.data.ResourceAclZnode;
 import io.castellan.server.kafka.zk.store.KafkaAclStore;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.List;
 import java.util.Set;
@@ -45,7 +45,7 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
     session =
         new AuthorizerZkSession(
             BrokerConfig.of(properties(CHROOT)).zooKeeper(),
-            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(zookeeper.address())),
             lane);
     store = session.open().get(30, TimeUnit.SECONDS);
     writeAcl("first");

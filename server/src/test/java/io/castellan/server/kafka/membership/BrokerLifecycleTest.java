@@ -14,10 +14,10 @@ import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.partition.LeaderAndIsrState;
+import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkMultiOperation;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Acl;
@@ -74,7 +74,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
     put("/brokers/topics/t", "{\"version\":1,\"partitions\":{\"1\":[3],\"0\":[3]}}");
     ClusterImage image =
         awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "t", 1));
-    LeaderAndIsrState leaderAndIsr = stateChangeApplier.nextLeaderAndIsr();
+    LeaderAndIsrPartitionState leaderAndIsr = stateChangeApplier.nextLeaderAndIsr();
     assertEquals(Map.of("retention.ms", "5"), leaderAndIsr.topicConfig());
     assertEquals(requireNonNull(image.topic("t")).id(), leaderAndIsr.topicId());
     assertFalse(leaderAndIsr.topicId().isZero());
@@ -294,7 +294,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
     BrokerLifecycle successor =
         BrokerLifecycle.connect(
             settings(""),
-            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(zookeeper.address())),
             new InterBrokerClientFactory(transport, Codecs.interpreted()),
             toolLane,
             copy);

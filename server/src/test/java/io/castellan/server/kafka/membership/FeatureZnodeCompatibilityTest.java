@@ -39,7 +39,7 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
   @Test
   void warnsWhenInterBrokerProtocolVersionIsNewerThanFeatureZnodeImplies() throws Exception {
     put("/feature", "{\"features\":{},\"version\":1,\"status\":1}");
-    Logger logger = (Logger) LoggerFactory.getLogger(KafkaZnodeVersionSelector.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(KafkaZnodeFormatSelector.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
     lines.start();
     logger.addAppender(lines);

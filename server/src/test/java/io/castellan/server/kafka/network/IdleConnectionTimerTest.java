@@ -34,7 +34,7 @@ class IdleConnectionTimerTest {
   private final MockTicker time = Ticker.newMockTicker();
   private final EmbeddedChannel connection = EmbeddedChannel.builder().ticker(time).build();
   private final Codecs codecs = Codecs.interpreted();
-  private final Queue<KafkaResponder<Heartbeat.Response>> pending = new ArrayDeque<>();
+  private final Queue<KafkaRequestResponder<Heartbeat.Response>> pending = new ArrayDeque<>();
 
   IdleConnectionTimerTest() {
     KafkaApiHandlerRegistry handlers = new KafkaApiHandlerRegistry();
@@ -121,7 +121,7 @@ class IdleConnectionTimerTest {
     public void handle(
         RequestContext context,
         Heartbeat.Request request,
-        KafkaResponder<Heartbeat.Response> responder) {
+        KafkaRequestResponder<Heartbeat.Response> responder) {
       pending.add(responder);
     }
   }

@@ -47,8 +47,8 @@ class KafkaConnectionTest {
   private final EmbeddedChannel connection = EmbeddedChannel.builder().ticker(time).build();
   private final Codecs codecs = Codecs.interpreted();
   private final StartupGate startupGate = new StartupGate();
-  private final List<KafkaResponder<JoinGroup.Response>> joins = new ArrayList<>();
-  private final List<KafkaResponder<SyncGroup.Response>> syncs = new ArrayList<>();
+  private final List<KafkaRequestResponder<JoinGroup.Response>> joins = new ArrayList<>();
+  private final List<KafkaRequestResponder<SyncGroup.Response>> syncs = new ArrayList<>();
 
   KafkaConnectionTest() {
     KafkaApiHandlerRegistry handlers = new KafkaApiHandlerRegistry();
@@ -120,7 +120,7 @@ class KafkaConnectionTest {
             "group", 10_000, 300_000, "member", null, "consumer", List.of(), null));
     sendSyncGroup();
     halfClose();
-    advanceTime(HalfClosedJoinSyncTimeout.GRACE_MS - 1);
+    advanceTime(HalfClosedConnectionRebalanceTimeout.GRACE_MS - 1);
     syncs.get(0).send(syncResponse(0));
     advanceTime(0);
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());

@@ -288,7 +288,7 @@ class ExternallyDeletedLogFilesTest {
   private static ErrorCode leadWithAnotherId(ReplicaManagerFixture broker, boolean isNew) {
     return ReplicaManagerFixture.await(
         broker.replicaManager.becomeLeaderOrFollower(
-            new LeaderAndIsrState(
+            new LeaderAndIsrPartitionState(
                 PARTITION,
                 new Uuid(9, 9),
                 SELF,

@@ -183,8 +183,8 @@ class LeaderPartitionTest {
   }
 
   private void park(int follower, AtomicInteger woken, AtomicInteger wokenForRecords) {
-    ParkedFollower parked =
-        new ParkedFollower() {
+    CaughtUpFollower parked =
+        new CaughtUpFollower() {
           @Override
           public int brokerId() {
             return follower;
@@ -271,7 +271,8 @@ class LeaderPartitionTest {
     fetch(8, 2);
     assertFalse(deleted.isDone());
     broker.onLaneOf(
-        ORDERS, () -> broker.find(ORDERS).onFollowerFetch(new FollowerFetchInfo(8, -1, 1, 2, 1)));
+        ORDERS,
+        () -> broker.find(ORDERS).onFollowerFetch(new FollowerFetchProgress(8, -1, 1, 2, 1)));
     assertEquals("NONE 1", ReplicaManagerFixture.await(deleted));
   }
 
@@ -291,7 +292,8 @@ class LeaderPartitionTest {
     ReplicaManagerFixture.await(() -> partition.isReadableOnAllIsr(2));
     assertTrue(partition.isReadableOnAllIsr(0));
     assertFalse(partition.isReadableOnAllIsr(3));
-    broker.onLaneOf(ORDERS, () -> partition.onFollowerFetch(new FollowerFetchInfo(8, -1, 1, 2, 1)));
+    broker.onLaneOf(
+        ORDERS, () -> partition.onFollowerFetch(new FollowerFetchProgress(8, -1, 1, 2, 1)));
     assertFalse(partition.isReadableOnAllIsr(0));
     assertTrue(partition.isReadableOnAllIsr(1));
   }
@@ -309,8 +311,8 @@ class LeaderPartitionTest {
         ORDERS, () -> broker.find(ORDERS).onFollowerFetch(fetchInfo(follower, 1, offset)));
   }
 
-  private static FollowerFetchInfo fetchInfo(int follower, int leaderEpoch, long offset) {
-    return new FollowerFetchInfo(follower, -1, leaderEpoch, offset, 0);
+  private static FollowerFetchProgress fetchInfo(int follower, int leaderEpoch, long offset) {
+    return new FollowerFetchProgress(follower, -1, leaderEpoch, offset, 0);
   }
 
   /**

@@ -33,7 +33,7 @@ class PartitionRoleTest {
   private static PartitionRole role(
       List<Integer> isr, List<Integer> replicas, List<Integer> adding, List<Integer> removing) {
     return PartitionRole.of(
-        new LeaderAndIsrState(
+        new LeaderAndIsrPartitionState(
             new TopicPartition("t", 0),
             Uuid.ZERO,
             1,

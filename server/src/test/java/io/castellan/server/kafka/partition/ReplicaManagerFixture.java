@@ -108,7 +108,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
       TopicPartition partition, int leader, int epoch, List<Integer> isr, List<Integer> replicas) {
     return await(
         replicaManager.becomeLeaderOrFollower(
-            new LeaderAndIsrState(
+            new LeaderAndIsrPartitionState(
                 partition, TOPIC_ID, leader, epoch, isr, replicas, 0, epoch == 1, topicConfig)));
   }
 

@@ -301,7 +301,7 @@ class ReplicaManagerTest {
     return await(
         replicaManager()
             .becomeLeaderOrFollower(
-                new LeaderAndIsrState(
+                new LeaderAndIsrPartitionState(
                     partition,
                     id,
                     isr.get(0),
@@ -313,9 +313,9 @@ class ReplicaManagerTest {
                     config)));
   }
 
-  private static LeaderAndIsrState partitionState(
+  private static LeaderAndIsrPartitionState partitionState(
       TopicPartition partition, Uuid id, int epoch, List<Integer> isr, List<Integer> replicas) {
-    return new LeaderAndIsrState(
+    return new LeaderAndIsrPartitionState(
         partition, id, isr.get(0), epoch, isr, replicas, 0, epoch == 1, Map.of());
   }
 

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogConfigFixtures;
-import io.castellan.server.kafka.replication.core.IsrEligibility;
+import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
 import io.castellan.server.lane.LaneGroup;
 
 /** Opens a replica manager for a broker that has no cluster. */
@@ -14,7 +14,7 @@ public final class TestReplicaManagerFactory {
   static final PartitionReplicationContext STANDALONE =
       new PartitionReplicationContext(
           30_000,
-          IsrEligibility.ALLOW_ALL,
+          IsrEligibilityChecker.ALLOW_ALL,
           (topicPartition, topicId, change, callback) ->
               callback.accept(new AlterPartitionResult.Unknown()),
           new ReplicaFetcherService() {
@@ -24,7 +24,7 @@ public final class TestReplicaManagerFactory {
             }
 
             @Override
-            public void addPartition(ReplicaFetcherPartitionHandle follower) {}
+            public void addPartition(FollowerPartitionHandle follower) {}
 
             @Override
             public void onPartitionRemoved(TopicPartition partition, int leader) {}

@@ -44,7 +44,7 @@ public final class FaultyDisk {
 
   private final Path directory;
   private final FaultyFileSystem fileSystem;
-  private final SimulatedDiskChangeJournal journal;
+  private final SimulatedDiskJournal journal;
   private final List<Fault> faults = new ArrayList<>();
   private final List<SimulatedFileOperation> operations = new ArrayList<>();
   private long freeBytes = Long.MAX_VALUE;
@@ -52,7 +52,7 @@ public final class FaultyDisk {
 
   private FaultyDisk(Path directory) throws IOException {
     this.directory = directory.toRealPath();
-    this.journal = new SimulatedDiskChangeJournal(this.directory);
+    this.journal = new SimulatedDiskJournal(this.directory);
     this.fileSystem = new FaultyFileSystem(this);
   }
 
@@ -71,7 +71,7 @@ public final class FaultyDisk {
   }
 
   /** Returns the journal of all changes. */
-  public SimulatedDiskChangeJournal journal() {
+  public SimulatedDiskJournal journal() {
     return journal;
   }
 

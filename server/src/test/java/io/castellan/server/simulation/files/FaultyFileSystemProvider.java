@@ -78,7 +78,7 @@ final class FaultyFileSystemProvider extends FileSystemProvider {
     long size = existed ? Files.size(file) : 0;
     FileChannel channel = FileChannel.open(file, options, attrs);
     if (existed && Files.isDirectory(file)) {
-      return new FaultyDirectoryChannel(disk, file, channel);
+      return new FaultyDiskDirectoryChannel(disk, file, channel);
     }
     if (!existed) {
       disk.journal().onCreate(file);

@@ -12,8 +12,8 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 
 /**
- * Replays a {@link SimulatedDiskChangeJournal} and reconstructs the directory that a crash at each
- * point would leave. Not thread-safe.
+ * Replays a {@link SimulatedDiskJournal} and reconstructs the directory that a crash at each point
+ * would leave. Not thread-safe.
  *
  * <pre>{@code
  * PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
@@ -25,15 +25,15 @@ import java.util.random.RandomGenerator;
  * }</pre>
  */
 public final class PostCrashDiskStateGenerator {
-  private final List<SimulatedDiskChange> changes;
+  private final List<SimulatedDiskJournalEntry> changes;
   private final Map<Integer, SimulatedFileContent> files = new HashMap<>();
   private final SimulatedDirectoryTree tree = new SimulatedDirectoryTree();
   private final SimulatedDirectoryTree syncedTree = new SimulatedDirectoryTree();
-  private final List<SimulatedDiskChange.DirectoryChange> unsynced = new ArrayList<>();
+  private final List<SimulatedDiskJournalEntry.DirectoryChange> unsynced = new ArrayList<>();
   private int crashPoint;
 
   /** Creates a replay of the changes recorded so far, positioned at the journal's beginning. */
-  public PostCrashDiskStateGenerator(SimulatedDiskChangeJournal journal) {
+  public PostCrashDiskStateGenerator(SimulatedDiskJournal journal) {
     this.changes = journal.changes();
     advanceTo(journal.beginning());
   }
@@ -69,27 +69,27 @@ public final class PostCrashDiskStateGenerator {
     }
   }
 
-  private void apply(SimulatedDiskChange change) {
-    if (change instanceof SimulatedDiskChange.Write write) {
+  private void apply(SimulatedDiskJournalEntry change) {
+    if (change instanceof SimulatedDiskJournalEntry.Write write) {
       contentOf(write.file()).write(write.position(), write.bytes());
-    } else if (change instanceof SimulatedDiskChange.Truncate truncate) {
+    } else if (change instanceof SimulatedDiskJournalEntry.Truncate truncate) {
       contentOf(truncate.file()).truncate(truncate.size());
-    } else if (change instanceof SimulatedDiskChange.Fsync fsync) {
+    } else if (change instanceof SimulatedDiskJournalEntry.Fsync fsync) {
       contentOf(fsync.file()).fsync();
-    } else if (change instanceof SimulatedDiskChange.FailedFsync fsync) {
+    } else if (change instanceof SimulatedDiskJournalEntry.FailedFsync fsync) {
       contentOf(fsync.file()).failFsync();
-    } else if (change instanceof SimulatedDiskChange.FsyncDirectory fsync) {
+    } else if (change instanceof SimulatedDiskJournalEntry.FsyncDirectory fsync) {
       syncDirectory(fsync.directory());
-    } else if (change instanceof SimulatedDiskChange.DirectoryChange directoryChange) {
+    } else if (change instanceof SimulatedDiskJournalEntry.DirectoryChange directoryChange) {
       tree.apply(directoryChange);
       unsynced.add(directoryChange);
     }
   }
 
   private void syncDirectory(int directory) {
-    for (Iterator<SimulatedDiskChange.DirectoryChange> iterator = unsynced.iterator();
+    for (Iterator<SimulatedDiskJournalEntry.DirectoryChange> iterator = unsynced.iterator();
         iterator.hasNext(); ) {
-      SimulatedDiskChange.DirectoryChange change = iterator.next();
+      SimulatedDiskJournalEntry.DirectoryChange change = iterator.next();
       if (change.touches(directory)) {
         syncedTree.apply(change);
         iterator.remove();

@@ -119,7 +119,7 @@ class AsyncZkTxnLogAppenderTest {
    * A no-op action executor. Registering it makes the log appender behave as in a quorum member
    * rather than in a standalone server.
    */
-  private static final class NoOpActionExecutor implements QuorumZabActionExecutor {
+  private static final class NoOpActionExecutor implements QuorumModeZabActionExecutor {
     @Override
     public boolean begin(ZabAction step, Runnable next) {
       return true;

@@ -121,7 +121,7 @@ final class DeterministicZkServer {
     clients =
         new ZkServerConnectionRegistry(
             ensemble,
-            new ZkClientHandlingConfig(
+            new ZkSessionAndAuthConfig(
                 2 * TICK_MS,
                 20 * TICK_MS,
                 10_000,

@@ -9,7 +9,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.txn.ErrorTxn;
@@ -41,11 +41,11 @@ class LostZkDataFilesTest {
       writeLog(directories, EPOCH_1 + 2);
       Files.delete(ZkDataDirLayout.of(directory, directory).log(EPOCH_1 + 2));
       assertEquals(1, directories.findMissingFiles().size());
-      directories.writeSnapshot(new ZkSnapshotState(EPOCH_1 + 2, tree.sessions(), tree.image()));
+      directories.writeSnapshot(new ZkSnapshotContents(EPOCH_1 + 2, tree.sessions(), tree.image()));
       writeLog(directories, EPOCH_2 + 1);
     }
     try (ZkDataDirectories directories = open(new ZnodeTree(SampleZkTxns.RULES))) {
-      QuorumEpochAndSyncStorage store = directories.quorumPeerStore();
+      QuorumPeerStorage store = directories.quorumPeerStore();
       assertFalse(store.syncSource(0).canSyncFrom(EPOCH_1 + 1), "a DIFF would skip the gap");
       assertTrue(store.syncSource(0).canSyncFrom(EPOCH_2 + 1));
       assertEquals(EPOCH_1 + 2, store.oldestZxid());

@@ -3,7 +3,7 @@ package io.castellan.server.zk.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.fuzz.FuzzTarget;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -109,7 +109,7 @@ class ZkSnapshotFuzzTest implements FuzzTarget {
   private static Path write(ZnodeTree tree, Path directory, ZkSnapshotConfig config) {
     return ZkSnapshotFileWriter.write(
         new ZkDataDirLayout(directory, directory),
-        new DataTreeSnapshotSource(new ZkSnapshotState(1, tree.sessions(), tree.image())),
+        new DataTreeSnapshotSource(new ZkSnapshotContents(1, tree.sessions(), tree.image())),
         config);
   }
 

@@ -81,11 +81,11 @@ class ImmutableDataTreeTest {
     int bits = 17;
     int count = 100_000;
     ZnodeChildren children = ZnodeChildren.NONE;
-    ZnodeNameHashCollisionTree collisionTree = null;
+    ZnodeHashCollisionBucket collisionTree = null;
     for (int i = 0; i < count; i++) {
       Znode node = node(collidingName(i, bits));
       children = children.with(node);
-      collisionTree = ZnodeNameHashCollisionTree.with(collisionTree, node);
+      collisionTree = ZnodeHashCollisionBucket.with(collisionTree, node);
       assertTrue(
           collisionTree.height() <= avlHeight(i + 1),
           "height " + collisionTree.height() + " of " + (i + 1));
@@ -97,7 +97,7 @@ class ImmutableDataTreeTest {
     for (int i = 0; i < count - 1; i++) {
       Znode node = node(collidingName(i, bits));
       children = children.without(node);
-      collisionTree = ZnodeNameHashCollisionTree.without(collisionTree, node.nameBytes());
+      collisionTree = ZnodeHashCollisionBucket.without(collisionTree, node.nameBytes());
       assertNotNull(collisionTree);
       assertTrue(collisionTree.height() <= avlHeight(count - i - 1));
     }

@@ -74,13 +74,13 @@ class ZnodeQuotaTrackerTest {
             new ZnodeQuotaUsage.LimitAndUsage(1, -1, 4),
             new ZnodeQuotaUsage.LimitAndUsage(5, -1, 20)),
         usage);
-    assertEquals(HARD_LIMITS, QuotaStatsTrack.parse(bytes(HARD_LIMITS)).toString());
+    assertEquals(HARD_LIMITS, QuotaZnodeData.parse(bytes(HARD_LIMITS)).toString());
   }
 
   @Test
   void treatsMalformedQuotaValuesAsUnset() {
     for (String text : List.of("", "count=many,bytes=", "=,;=", "nonsense")) {
-      QuotaStatsTrack parsed = QuotaStatsTrack.parse(bytes(text));
+      QuotaZnodeData parsed = QuotaZnodeData.parse(bytes(text));
       assertEquals(-1, parsed.count(), text);
       assertEquals(-1, parsed.bytes(), text);
       assertEquals(-1, parsed.countHardLimit(), text);

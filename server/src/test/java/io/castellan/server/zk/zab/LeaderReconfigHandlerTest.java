@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.Membership;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.Reconfig;
@@ -31,7 +31,7 @@ final class LeaderReconfigHandlerTest {
     Membership last = singleServerConfig(2888, 1);
     LeaderReconfigHandler handler =
         new LeaderReconfigHandler(
-            new QuorumConfigState(last, last, true),
+            new QuorumConfigTracker(last, last, true),
             SELF,
             CONFIG,
             new ConnectedLearnerRegistry(ObserverSyncLimits.DEFAULT));
@@ -46,7 +46,7 @@ final class LeaderReconfigHandlerTest {
   void soleVoterRemainsLeaderAfterAddressChange() {
     LeaderReconfigHandler handler =
         new LeaderReconfigHandler(
-            new QuorumConfigState(singleServerConfig(2888, 1), singleServerConfig(2889, 2), true),
+            new QuorumConfigTracker(singleServerConfig(2888, 1), singleServerConfig(2889, 2), true),
             SELF,
             CONFIG,
             new ConnectedLearnerRegistry(ObserverSyncLimits.DEFAULT));

@@ -3,10 +3,10 @@ package io.castellan.server.zk.zab;
 import io.castellan.server.config.Membership;
 import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.simulation.FaultInjector;
-import io.castellan.server.simulation.NetworkFaults;
 import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.simulation.SimulatedNetwork;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.simulation.SimulatedNetworkFaultConfig;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Create;
@@ -33,7 +33,7 @@ final class SimulatedEnsemble {
   final Membership membership;
   final boolean reconfigures;
   final ZabInvariantChecker checker = new ZabInvariantChecker();
-  final List<ZkSnapshotState> images = new ArrayList<>();
+  final List<ZkSnapshotContents> images = new ArrayList<>();
   final List<SimulatedZabServer> servers = new ArrayList<>();
   final SimulatedNetwork<Object> links;
 
@@ -115,7 +115,7 @@ final class SimulatedEnsemble {
         });
   }
 
-  long storeImage(ZkSnapshotState image) {
+  long storeImage(ZkSnapshotContents image) {
     images.add(image);
     return images.size() - 1L;
   }
@@ -269,7 +269,7 @@ final class SimulatedEnsemble {
   /** Stops injecting faults and waits until all servers serve and have the same tree. */
   void awaitConvergence() {
     faultsStopped = true;
-    links.setFaults(NetworkFaults.NONE);
+    links.setFaults(SimulatedNetworkFaultConfig.NONE);
     servers.forEach(server -> server.disk().setMaxLatency(diskMs));
     simulation.runUntil(
         "all servers are serving",

@@ -3,8 +3,8 @@ package io.castellan.server.zk.zab;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.simulation.SimulatedDisk;
-import io.castellan.server.zk.zab.election.ZkElectionCandidateState;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ final class SimulatedQuorumConfigStore {
   private final long serverId;
   private final boolean reconfigEnabled;
   private final boolean skipFsync;
-  private QuorumConfigState quorumConfig;
+  private QuorumConfigTracker quorumConfig;
 
   /**
    * Creates the store.
@@ -42,8 +42,8 @@ final class SimulatedQuorumConfigStore {
     this.quorumConfig = read();
   }
 
-  private QuorumConfigState read() {
-    return new QuorumConfigState(membership(ACTIVE), membership(NEXT), reconfigEnabled);
+  private QuorumConfigTracker read() {
+    return new QuorumConfigTracker(membership(ACTIVE), membership(NEXT), reconfigEnabled);
   }
 
   private Membership membership(String file) {
@@ -55,15 +55,15 @@ final class SimulatedQuorumConfigStore {
     quorumConfig = read();
   }
 
-  QuorumConfigState current() {
+  QuorumConfigTracker current() {
     return quorumConfig;
   }
 
   /** Returns the state with which the server enters an election. */
-  ZkElectionCandidateState candidateState(long lastZxid, long currentEpoch) {
+  FastLeaderElectionCandidate candidateState(long lastZxid, long currentEpoch) {
     ServerLine own = quorumConfig.active().find(serverId);
     boolean observes = own != null && own.observer();
-    return new ZkElectionCandidateState(
+    return new FastLeaderElectionCandidate(
         quorumConfig.quorumVerifier(),
         lastZxid,
         currentEpoch,

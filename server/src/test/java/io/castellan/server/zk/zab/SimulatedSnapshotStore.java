@@ -1,7 +1,7 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.simulation.SimulatedDisk;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
@@ -32,7 +32,7 @@ final class SimulatedSnapshotStore {
         : List.of(text.split(",")).stream().map(Long::valueOf).toList();
   }
 
-  private ZkSnapshotState image(long key) {
+  private ZkSnapshotContents image(long key) {
     return cluster.images.get((int) key);
   }
 
@@ -42,7 +42,7 @@ final class SimulatedSnapshotStore {
    * @param tree an empty tree
    */
   ZnodeTree recover(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
-    ZkSnapshotState last = last();
+    ZkSnapshotContents last = last();
     if (last != null) {
       tree.load(last);
     }
@@ -56,7 +56,7 @@ final class SimulatedSnapshotStore {
     return tree;
   }
 
-  private @Nullable ZkSnapshotState last() {
+  private @Nullable ZkSnapshotContents last() {
     List<Long> keys = keys();
     return keys.isEmpty() ? null : image(keys.get(keys.size() - 1));
   }
@@ -65,14 +65,14 @@ final class SimulatedSnapshotStore {
     return keys().isEmpty() ? 0 : image(keys().get(0)).zxid();
   }
 
-  void add(ZkSnapshotState image) {
+  void add(ZkSnapshotContents image) {
     long key = cluster.storeImage(image);
     String before = Objects.requireNonNull(disk.read(FILE));
     disk.writeAndFsync(FILE, before.isEmpty() ? "" + key : before + "," + key);
   }
 
   /** Replaces all snapshots with the given one. */
-  void replaceAll(ZkSnapshotState image, boolean skipFsync) {
+  void replaceAll(ZkSnapshotContents image, boolean skipFsync) {
     String key = Long.toString(cluster.storeImage(image));
     if (skipFsync) {
       disk.write(FILE, key);

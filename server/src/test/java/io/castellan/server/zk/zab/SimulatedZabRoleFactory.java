@@ -7,13 +7,13 @@ import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.ZkTxnPreparer;
 import io.castellan.server.zk.txn.ZkTxnPreparerConfig;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 
 /** Creates the leader, follower and observer roles for a simulated server. */
 record SimulatedZabRoleFactory(
     SimulatedEnsemble cluster,
-    PeerEpochAndZxidState diskState,
-    QuorumConfigState quorumConfig,
+    PeerEpochsAndZxidRange diskState,
+    QuorumConfigTracker quorumConfig,
     CommittedProposalCache committedLog,
     SimulatedSessionTracker sessions) {
   ZabLeaderRole newLeader(ZnodeTree tree) {

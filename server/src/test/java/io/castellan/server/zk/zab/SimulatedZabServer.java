@@ -5,15 +5,15 @@ import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.simulation.SimulatedDisk;
 import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
+import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
 import io.castellan.server.zk.zab.election.FastLeaderElectionOutput;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
-import io.castellan.server.zk.zab.election.ZkElectionCandidateState;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -174,7 +174,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     tree.replaceWith(found, found.lastZxid());
   }
 
-  private ZkElectionCandidateState candidateState() {
+  private FastLeaderElectionCandidate candidateState() {
     return quorumConfig.candidateState(tree.lastZxid(), currentEpoch);
   }
 
@@ -242,8 +242,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private void begin(ZabElectionResult result) {
     roleGeneration++;
     simulation.trace("server " + id() + " " + result);
-    PeerEpochAndZxidState diskState =
-        new PeerEpochAndZxidState(
+    PeerEpochsAndZxidRange diskState =
+        new PeerEpochsAndZxidRange(
             id(),
             acceptedEpoch,
             currentEpoch,
@@ -538,7 +538,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
    * Installs the leader's snapshot: truncates the transactions after the snapshot's zxid, saves the
    * snapshot, and then discards the rest of the log, which may have diverged.
    */
-  private void install(ZkSnapshotState image) {
+  private void install(ZkSnapshotContents image) {
     needsFullSync = false;
     cluster.checker.onTruncated(id(), image.zxid());
     disk.truncate((int) disk.log().stream().filter(txn -> txn.zxid() <= image.zxid()).count());
@@ -641,7 +641,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     }
     if (simulation.chance(0.2)) { // take an occasional snapshot, as a real server does
       snapshots.add(
-          new ZkSnapshotState(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image()));
+          new ZkSnapshotContents(tree.lastZxid(), Map.copyOf(tree.sessions()), tree.image()));
     }
     next.run();
   }

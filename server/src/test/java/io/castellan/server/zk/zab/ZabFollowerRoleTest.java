@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.config.Membership;
 import io.castellan.server.zk.tree.DataTreeOptions;
-import io.castellan.server.zk.tree.ZkSnapshotState;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.txn.CreateTxn;
@@ -29,10 +29,10 @@ class ZabFollowerRoleTest {
   private final ZabFollowerRole follower =
       new ZabFollowerRole(
           new LearnerSyncReceiver(
-              new PeerEpochAndZxidState(1, 0, 0, 0, 0, false),
+              new PeerEpochsAndZxidRange(1, 0, 0, 0, 0, false),
               new CommittedProposalCache(500),
               RULES,
-              new LearnerReconfigHandler(new QuorumConfigState(MEMBERS, MEMBERS, false), 1, 2)),
+              new LearnerReconfigHandler(new QuorumConfigTracker(MEMBERS, MEMBERS, false), 1, 2)),
           new QuorumTimeouts(2000, 10, 5),
           Map::of,
           0);
@@ -93,7 +93,8 @@ class ZabFollowerRoleTest {
    */
   @Test
   void skipsProposalsAlreadyContainedInSnapshot() {
-    ZkSnapshotState state = new ZkSnapshotState(FIRST + 2, Map.of(), new ZnodeTree(RULES).image());
+    ZkSnapshotContents state =
+        new ZkSnapshotContents(FIRST + 2, Map.of(), new ZnodeTree(RULES).image());
     List<ZabAction> actions =
         receive(
             new ZabMessage.LeaderInfo(1),
@@ -135,11 +136,11 @@ class ZabFollowerRoleTest {
   /** The config sent with NEWLEADER turns this follower into an observer. */
   @Test
   void followerLeavesRoleIfConfigSentByLeaderMakesItAnObserver() {
-    QuorumConfigState quorumConfig = new QuorumConfigState(MEMBERS, MEMBERS, true);
+    QuorumConfigTracker quorumConfig = new QuorumConfigTracker(MEMBERS, MEMBERS, true);
     ZabFollowerRole learner =
         new ZabFollowerRole(
             new LearnerSyncReceiver(
-                new PeerEpochAndZxidState(1, 0, 0, 0, 0, false),
+                new PeerEpochsAndZxidRange(1, 0, 0, 0, 0, false),
                 new CommittedProposalCache(500),
                 RULES,
                 new LearnerReconfigHandler(quorumConfig, 1, 2)),

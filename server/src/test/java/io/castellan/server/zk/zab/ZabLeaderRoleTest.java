@@ -15,7 +15,7 @@ import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.ZkTxnPreparer;
 import io.castellan.server.zk.txn.ZkTxnPreparerConfig;
 import io.castellan.server.zk.txn.ZkWriteRequest;
-import io.castellan.server.zk.zab.quorum.QuorumConfigState;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.CreateSession;
 import io.castellan.zk.protocol.message.Reconfig;
@@ -48,10 +48,10 @@ class ZabLeaderRoleTest {
     sessions.add(CLIENT, 1000, 0);
     ZabLeaderRole leader =
         new ZabLeaderRole(
-            new PeerEpochAndZxidState(3, 0, 0, 0, 0, false),
+            new PeerEpochsAndZxidRange(3, 0, 0, 0, 0, false),
             new ZabLeaderConfig(
                 TIMEOUTS, forceSnapshotSync, true, false, epochLimitMs, ObserverSyncLimits.DEFAULT),
-            new QuorumConfigState(MEMBERS, MEMBERS, true),
+            new QuorumConfigTracker(MEMBERS, MEMBERS, true),
             tree,
             committedLog,
             new LeaderSessionTrackerAdapter(sessions, Clock.SYSTEM),

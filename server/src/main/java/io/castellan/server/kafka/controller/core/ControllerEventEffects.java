@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,7 +36,7 @@ public final class ControllerEventEffects {
 
   private final Map<Integer, List<LeaderAndIsrUpdate>> leaderAndIsrUpdates = new TreeMap<>();
   private final Map<String, ControllerTopicState> changedTopics = new LinkedHashMap<>();
-  private final ClusterDelta delta = new ClusterDelta();
+  private final ClusterMetadataDelta delta = new ClusterMetadataDelta();
   private final List<TopicImage> removedTopics = new ArrayList<>();
   private final Map<String, Set<Integer>> blockedDeletions = new TreeMap<>();
   private final List<StopReplica> stopReplicas = new ArrayList<>();
@@ -131,7 +131,7 @@ public final class ControllerEventEffects {
   }
 
   /** Returns the metadata changes to send to all brokers with UpdateMetadata. */
-  public ClusterDelta delta() {
+  public ClusterMetadataDelta delta() {
     return delta;
   }
 

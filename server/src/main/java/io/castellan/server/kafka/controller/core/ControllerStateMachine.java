@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * machine, owned by the one thread that feeds it events.
  *
  * <p>Each event is routed to {@link PartitionStateMachine}, {@link ReassignmentManager}, {@link
- * IsrChangeProcessor}, {@link PartitionElectionManager} or {@link TopicDeletionManager}, which
- * share a {@link ControllerContext}. Their effects are returned as one {@link
+ * IsrChangeProcessor}, {@link PartitionLeaderElectionManager} or {@link TopicDeletionManager},
+ * which share a {@link ControllerContext}. Their effects are returned as one {@link
  * ControllerEventEffects}.
  */
 public final class ControllerStateMachine {
@@ -34,7 +34,7 @@ public final class ControllerStateMachine {
   private final ReassignmentManager reassignments;
   private final PartitionStateMachine partitionStateMachine;
   private final IsrChangeProcessor isrChanges;
-  private final PartitionElectionManager elections;
+  private final PartitionLeaderElectionManager elections;
   private final TopicDeletionManager deletions;
 
   public ControllerStateMachine(ControllerConfig config) {
@@ -43,7 +43,7 @@ public final class ControllerStateMachine {
     this.reassignments = new ReassignmentManager(context, topicWriter);
     this.partitionStateMachine = new PartitionStateMachine(context, reassignments);
     this.isrChanges = new IsrChangeProcessor(context, partitionStateMachine);
-    this.elections = new PartitionElectionManager(context, partitionStateMachine);
+    this.elections = new PartitionLeaderElectionManager(context, partitionStateMachine);
     this.deletions = new TopicDeletionManager(context, reassignments);
   }
 
@@ -107,7 +107,7 @@ public final class ControllerStateMachine {
    */
   public ControllerEventEffects start(
       Map<Integer, BrokerImage> brokers,
-      Collection<TopicStateFromZk> snapshots,
+      Collection<TopicAssignmentAndPartitionStates> snapshots,
       Set<String> deleteRequests) {
     return process(
         output -> {
@@ -115,7 +115,7 @@ public final class ControllerStateMachine {
           output.delta().setBrokers(context.liveBrokers);
           output.delta().setController(context.config.brokerId());
           snapshots.stream()
-              .map(TopicStateFromZk::name)
+              .map(TopicAssignmentAndPartitionStates::name)
               .filter(name -> context.config.deleteTopicEnabled() && deleteRequests.contains(name))
               .forEach(context.topicsToDelete::add);
           addTopics(snapshots, output);
@@ -165,7 +165,8 @@ public final class ControllerStateMachine {
   }
 
   /** Handles topics that were newly read from ZooKeeper. */
-  public ControllerEventEffects onNewTopics(Collection<TopicStateFromZk> snapshots) {
+  public ControllerEventEffects onNewTopics(
+      Collection<TopicAssignmentAndPartitionStates> snapshots) {
     return process(output -> addTopics(snapshots, output));
   }
 
@@ -324,7 +325,8 @@ public final class ControllerStateMachine {
    * @param found the state now in ZooKeeper, or null if there is none
    */
   public ControllerEventEffects onStateConflict(
-      TopicPartition topicPartition, TopicStateFromZk.@Nullable VersionedState found) {
+      TopicPartition topicPartition,
+      TopicAssignmentAndPartitionStates.@Nullable VersionedState found) {
     return process(
         output ->
             onPartition(
@@ -355,7 +357,7 @@ public final class ControllerStateMachine {
    * notification.
    */
   public ControllerEventEffects onIsrChangeNotification(
-      TopicPartition topicPartition, TopicStateFromZk.VersionedState stored) {
+      TopicPartition topicPartition, TopicAssignmentAndPartitionStates.VersionedState stored) {
     return process(
         output ->
             onPartition(
@@ -497,15 +499,15 @@ public final class ControllerStateMachine {
   }
 
   /**
-   * Starts leader elections. {@link PartitionElectionManager#electionStatus} returns the outcome
-   * once the partitions have no pending writes.
+   * Starts leader elections. {@link PartitionLeaderElectionManager#electionStatus} returns the
+   * outcome once the partitions have no pending writes.
    */
   public ControllerEventEffects onElection(
       ElectionType type, Collection<TopicPartition> partitions) {
     return process(output -> elections.elect(type, partitions, output));
   }
 
-  public PartitionElectionManager elections() {
+  public PartitionLeaderElectionManager elections() {
     return elections;
   }
 
@@ -552,9 +554,10 @@ public final class ControllerStateMachine {
     return reassignments.ongoing();
   }
 
-  private void addTopics(Collection<TopicStateFromZk> snapshots, ControllerEventEffects output) {
+  private void addTopics(
+      Collection<TopicAssignmentAndPartitionStates> snapshots, ControllerEventEffects output) {
     Set<Integer> dataLossSuspects = context.withPossibleDataLoss(context.liveBrokers.keySet());
-    for (TopicStateFromZk snapshot : snapshots) {
+    for (TopicAssignmentAndPartitionStates snapshot : snapshots) {
       ControllerTopicState topic =
           new ControllerTopicState(snapshot.name(), snapshot.znode(), snapshot.version());
       if (context.topics.putIfAbsent(topic.name, topic) != null) {

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.Collections;
@@ -45,7 +45,7 @@ public final class ControllerToBrokerQueues {
 
   /** Adds the requests in the controller state machine's output to the queues of their brokers. */
   public void add(ControllerEventEffects output) {
-    ClusterDelta delta = output.delta();
+    ClusterMetadataDelta delta = output.delta();
     delta.removedTopics().forEach(topics::remove);
     delta.topics().values().forEach(this::addTopicUpdate);
     Map<Integer, BrokerImage> brokers = delta.brokers();

@@ -197,7 +197,7 @@ final class PartitionStateMachine {
    */
   void onConflict(
       ControllerPartitionState partition,
-      TopicStateFromZk.@Nullable VersionedState found,
+      TopicAssignmentAndPartitionStates.@Nullable VersionedState found,
       ControllerEventEffects output) {
     if (found == null) {
       recreateState(partition, output);
@@ -219,7 +219,7 @@ final class PartitionStateMachine {
   /** Handles an ISR change that a leader wrote directly to ZooKeeper (before KIP-497). */
   void onIsrChangeNotification(
       ControllerPartitionState partition,
-      TopicStateFromZk.VersionedState stored,
+      TopicAssignmentAndPartitionStates.VersionedState stored,
       ControllerEventEffects output) {
     // If the controller is writing this partition's state, ignore the ISR change notification. That
     // write will fail with a version conflict, and the controller then rereads the state.

@@ -27,7 +27,7 @@ public final class UniformAssignor implements ServerSideAssignor {
   @Override
   public Map<String, Set<TopicIdPartition>> assign(
       List<AssignorMemberSpec> subscribers, SubscribedTopicMetadata topics) {
-    MemberPartitionCountTracker loads = new MemberPartitionCountTracker(subscribers);
+    AssignorMemberLoadTracker loads = new AssignorMemberLoadTracker(subscribers);
     List<TopicIdPartition> unassigned = keepValidAssignments(loads, topics);
     int minQuota = loads.isHomogeneous() ? partitionCount(topics) / Math.max(loads.count(), 1) : 0;
     unassigned.forEach(partition -> assignPartition(partition, loads, topics, minQuota));
@@ -49,9 +49,9 @@ public final class UniformAssignor implements ServerSideAssignor {
    * with the fewest subscribers first.
    */
   private static List<TopicIdPartition> keepValidAssignments(
-      MemberPartitionCountTracker loads, SubscribedTopicMetadata topics) {
+      AssignorMemberLoadTracker loads, SubscribedTopicMetadata topics) {
     Set<TopicIdPartition> taken = new HashSet<>();
-    for (MemberPartitionCountTracker.MemberLoad memberLoad : loads.memberLoads()) {
+    for (AssignorMemberLoadTracker.MemberLoad memberLoad : loads.memberLoads()) {
       for (TopicIdPartition partition : memberLoad.member().currentAssignment()) {
         boolean isValid =
             memberLoad.member().topics().contains(partition.topicId())
@@ -79,15 +79,15 @@ public final class UniformAssignor implements ServerSideAssignor {
 
   private static void assignPartition(
       TopicIdPartition partition,
-      MemberPartitionCountTracker loads,
+      AssignorMemberLoadTracker loads,
       SubscribedTopicMetadata topics,
       int minQuota) {
-    MemberPartitionCountTracker.MemberLoad leastLoaded = loads.leastLoaded(partition.topicId());
+    AssignorMemberLoadTracker.MemberLoad leastLoaded = loads.leastLoaded(partition.topicId());
     if (leastLoaded == null) {
       // Leave the partition unassigned, because its topic has no subscribers any more.
       return;
     }
-    MemberPartitionCountTracker.MemberLoad rackLocal =
+    AssignorMemberLoadTracker.MemberLoad rackLocal =
         loads.leastLoaded(
             partition.topicId(), topics.racks(partition.topicId(), partition.partition()));
     boolean keepsBalance =
@@ -103,15 +103,15 @@ public final class UniformAssignor implements ServerSideAssignor {
    * @return whether any partition moved
    */
   private static boolean balance(
-      MemberPartitionCountTracker loads, SubscribedTopicMetadata topics, int minLoad) {
+      AssignorMemberLoadTracker loads, SubscribedTopicMetadata topics, int minLoad) {
     boolean moved = false;
     int lowest = loads.lowestLoad();
-    for (MemberPartitionCountTracker.MemberLoad memberLoad : loads.mostLoadedFirst()) {
+    for (AssignorMemberLoadTracker.MemberLoad memberLoad : loads.mostLoadedFirst()) {
       if (memberLoad.load() <= lowest + 1) {
         break;
       }
       for (TopicIdPartition partition : remoteRacksFirst(memberLoad, topics)) {
-        MemberPartitionCountTracker.MemberLoad lessLoaded = loads.leastLoaded(partition.topicId());
+        AssignorMemberLoadTracker.MemberLoad lessLoaded = loads.leastLoaded(partition.topicId());
         if (lessLoaded != null
             && memberLoad.load() > minLoad
             && lessLoaded.load() + 1 < memberLoad.load()) {
@@ -125,7 +125,7 @@ public final class UniformAssignor implements ServerSideAssignor {
   }
 
   private static List<TopicIdPartition> remoteRacksFirst(
-      MemberPartitionCountTracker.MemberLoad memberLoad, SubscribedTopicMetadata topics) {
+      AssignorMemberLoadTracker.MemberLoad memberLoad, SubscribedTopicMetadata topics) {
     String rack = memberLoad.member().rack();
     return memberLoad.assigned().stream()
         .sorted(

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -75,7 +75,7 @@ public final class ClassicGroup implements Group {
    *
    * @param maxMembers {@code group.max.size}
    */
-  public void onLoaded(int maxMembers, long nowMs, CoordinatorEffects out) {
+  public void onLoaded(int maxMembers, long nowMs, CoordinatorRecordsAndResponses out) {
     if (group.members.count() > maxMembers) {
       rebalance.start(nowMs, out);
     }
@@ -89,7 +89,7 @@ public final class ClassicGroup implements Group {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     joinProcessor.join(request, callback, nowMs, out);
   }
 
@@ -117,7 +117,7 @@ public final class ClassicGroup implements Group {
       ClassicSyncGroupRequest request,
       Consumer<ClassicSyncGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     syncProcessor.sync(request, callback, nowMs, out);
   }
 
@@ -143,7 +143,10 @@ public final class ClassicGroup implements Group {
    * its instance id alone.
    */
   public ErrorCode leave(
-      String memberId, @Nullable String instanceId, long nowMs, CoordinatorEffects out) {
+      String memberId,
+      @Nullable String instanceId,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     if (group.state == ClassicGroupState.DEAD) {
       return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     }
@@ -217,7 +220,7 @@ public final class ClassicGroup implements Group {
   }
 
   /** Forces a rebalance. */
-  public void rebalance(long nowMs, CoordinatorEffects out) {
+  public void rebalance(long nowMs, CoordinatorRecordsAndResponses out) {
     rebalance.start(nowMs, out);
   }
 
@@ -244,7 +247,8 @@ public final class ClassicGroup implements Group {
    *
    * @param tombstones the tombstones for all records that the consumer group may have written
    */
-  public void resumeAfterFailedUpgrade(List<CoordinatorRecord> tombstones, CoordinatorEffects out) {
+  public void resumeAfterFailedUpgrade(
+      List<CoordinatorRecord> tombstones, CoordinatorRecordsAndResponses out) {
     replace(tombstones);
     int generationAtWrite = group.generation;
     group.store(
@@ -280,7 +284,7 @@ public final class ClassicGroup implements Group {
 
   /** Expires members and pending member ids, and ends rebalance phases that have timed out. */
   @Override
-  public void onTime(long nowMs, CoordinatorEffects out) {
+  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
     group.pendingMemberIds.expire(nowMs);
     for (ClassicGroupMember member : group.members.copy()) {
       if (member.deadlineMs <= nowMs
@@ -309,7 +313,7 @@ public final class ClassicGroup implements Group {
   }
 
   private void removeUnsynced(
-      List<ClassicGroupMember> unsynced, long nowMs, CoordinatorEffects out) {
+      List<ClassicGroupMember> unsynced, long nowMs, CoordinatorRecordsAndResponses out) {
     if (unsynced.isEmpty()) {
       // Every member has sent SyncGroup, and the leader's assignment is stored or being stored, so
       // the rebalance timeout is no longer needed.
@@ -333,7 +337,7 @@ public final class ClassicGroup implements Group {
   }
 
   @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorEffects out) {
+  public void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
     for (ClassicGroupMember member : group.members.all()) {
       group.members.failPendingRequests(member, error, out);
     }

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ final class ClassicGroupMetadata {
    * Fails all waiting SyncGroup requests and resets the assignments. Renews the sessions of the
    * waiting members, because they could not send heartbeats.
    */
-  void failPendingSyncs(ErrorCode error, long nowMs, CoordinatorEffects out) {
+  void failPendingSyncs(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
     for (ClassicGroupMember member : members.all()) {
       member.assignment = Bytes.EMPTY;
       if (member.awaitingSync != null) {
@@ -96,8 +96,8 @@ final class ClassicGroupMetadata {
    */
   void store(
       Map<String, Bytes> assignments,
-      CoordinatorEffects.CommitCallback whenCommitted,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses.CommitCallback whenCommitted,
+      CoordinatorRecordsAndResponses out) {
     List<CoordinatorRecord> records = new ArrayList<>(pendingTombstones);
     records.add(ClassicGroupRecordSerde.groupRecord(snapshot(assignments)));
     write(GroupStateWriteQueue.splitIntoBatches(records), 0, generation, whenCommitted, out);
@@ -107,8 +107,8 @@ final class ClassicGroupMetadata {
       List<List<CoordinatorRecord>> batches,
       int batchIndex,
       int storedGeneration,
-      CoordinatorEffects.CommitCallback whenCommitted,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses.CommitCallback whenCommitted,
+      CoordinatorRecordsAndResponses out) {
     out.append(
         batches.get(batchIndex),
         (error, nowMs, next) -> {

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import java.util.Map;
@@ -38,7 +38,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     ErrorCode rejection =
         group.state == ClassicGroupState.DEAD
             ? ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -67,7 +67,8 @@ final class ClassicJoinGroupProcessor {
    * Removes a member that was rejected because the group is full, so that the rebalance stops
    * waiting for it.
    */
-  private void removeRejectedMember(String memberId, long nowMs, CoordinatorEffects out) {
+  private void removeRejectedMember(
+      String memberId, long nowMs, CoordinatorRecordsAndResponses out) {
     ClassicGroupMember member = group.members.get(memberId);
     if (member != null) {
       group.members.remove(member);
@@ -79,7 +80,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     String newId = request.newMemberId(memberIdSuffixes.get());
     if (newId == null) {
       out.respond(callback, ClassicJoinGroupResult.forError(ErrorCode.INVALID_REQUEST, ""));
@@ -105,7 +106,7 @@ final class ClassicJoinGroupProcessor {
       String memberId,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (group.members.isEmpty()) {
       group.protocolType = request.protocolType();
     }
@@ -124,7 +125,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     ErrorCode validationError = group.validateMember(request.memberId(), request.instanceId());
     ClassicGroupMember member = group.members.get(request.memberId());
     if (validationError != ErrorCode.NONE || member == null) {
@@ -162,7 +163,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (member.awaitingJoin != null) {
       out.respond(
           member.awaitingJoin,
@@ -186,7 +187,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     newMember.assignment = oldMember.assignment;
     newMember.isNew = false;
     newMember.renewSession(nowMs);
@@ -233,7 +234,7 @@ final class ClassicJoinGroupProcessor {
       ClassicGroupMember oldMember,
       ClassicGroupMember newMember,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     swap(newMember, oldMember);
     if (!group.members.supportAnyOf(oldMember.protocols)) {
       rebalance.removeMember(oldMember, nowMs, out);

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.common;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -67,12 +67,14 @@ public interface Group {
    *     deletion
    */
   default void prepareDeletion(
-      CoordinatorEffects.CommitCallback callback, long nowMs, CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses.CommitCallback callback,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     callback.onCommitted(ErrorCode.NONE, nowMs, out);
   }
 
   /** Called when topics are deleted. The shard deletes their committed offsets separately. */
-  default void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorEffects out) {}
+  default void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorRecordsAndResponses out) {}
 
   /** Returns the tombstones that delete the group from the log; empty if it was never written. */
   List<CoordinatorRecord> tombstones();
@@ -84,11 +86,11 @@ public interface Group {
   long wakeAtMs();
 
   /** Handles the group's timeouts that have expired. */
-  void onTime(long nowMs, CoordinatorEffects out);
+  void onTime(long nowMs, CoordinatorRecordsAndResponses out);
 
   /**
    * Fails all waiting requests with the error, because the group was deleted or has moved to
    * another coordinator.
    */
-  void close(ErrorCode error, long nowMs, CoordinatorEffects out);
+  void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out);
 }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.common;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 
 /**
  * An operation on a group, caused by a request or a timer. Several operations may share one log
@@ -17,11 +17,11 @@ public interface GroupCoordinatorOperation {
    *
    * @param responses collects responses, which are sent once all changes of the batch are committed
    */
-  default void respond(long nowMs, CoordinatorEffects responses) {}
+  default void respond(long nowMs, CoordinatorRecordsAndResponses responses) {}
 
   /**
    * Fails the operation because the write failed or the group is closed. Its changes have been
    * undone.
    */
-  void reject(ErrorCode error, CoordinatorEffects out);
+  void reject(ErrorCode error, CoordinatorRecordsAndResponses out);
 }

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.common;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Runs a group's operations and writes their changes to the log, one batch at a time. Owned by its
  * group.
  *
- * <p>A {@link GroupCoordinatorOperation} changes the group's {@link LogBackedGroupStateMap}s
+ * <p>A {@link GroupCoordinatorOperation} changes the group's {@link GroupCoordinatorRecordMap}s
  * immediately, so the next operation in the batch sees the changes, but no response is sent until
  * they are committed. Operations that arrive during a write wait and share the next batch, so
  * batches grow with load.
@@ -76,7 +76,7 @@ public final class GroupStateWriteQueue {
    */
   public interface WriteCallback {
     /** Called after a log write completes. The group's next write may already be in flight. */
-    void run(long nowMs, CoordinatorEffects out);
+    void run(long nowMs, CoordinatorRecordsAndResponses out);
   }
 
   /**
@@ -91,7 +91,8 @@ public final class GroupStateWriteQueue {
   }
 
   /** Runs an operation now, or after the in-flight write completes. */
-  public void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorEffects out) {
+  public void submit(
+      GroupCoordinatorOperation operation, long nowMs, CoordinatorRecordsAndResponses out) {
     if (closeError != null) {
       operation.reject(closeError, out);
       return;
@@ -152,12 +153,12 @@ public final class GroupStateWriteQueue {
     changes.add(new Change(record, undo));
   }
 
-  private void processBatch(long nowMs, CoordinatorEffects out) {
+  private void processBatch(long nowMs, CoordinatorRecordsAndResponses out) {
     List<GroupCoordinatorOperation> operations = new ArrayList<>(waiting);
     waiting.clear();
     operations.forEach(operation -> operation.apply(nowMs));
     assignmentUpdater.run(nowMs);
-    CoordinatorEffects responses = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses responses = new CoordinatorRecordsAndResponses();
     operations.forEach(operation -> operation.respond(nowMs, responses));
     if (changes.isEmpty() && !logMayDiverge) {
       out.addResponses(responses);
@@ -176,8 +177,8 @@ public final class GroupStateWriteQueue {
       int batchIndex,
       List<Change> batchChanges,
       List<GroupCoordinatorOperation> operations,
-      CoordinatorEffects responses,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses responses,
+      CoordinatorRecordsAndResponses out) {
     out.append(
         batches.get(batchIndex),
         (error, nowMs, next) -> {
@@ -248,7 +249,7 @@ public final class GroupStateWriteQueue {
       List<CoordinatorRecord> records,
       WriteCallback whenWritten,
       List<CoordinatorRecord> repairRecords,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     writing = true;
     writeFinal(splitIntoBatches(records), 0, whenWritten, repairRecords, out);
   }
@@ -258,7 +259,7 @@ public final class GroupStateWriteQueue {
       int batchIndex,
       WriteCallback whenWritten,
       List<CoordinatorRecord> repairRecords,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     out.append(
         batches.get(batchIndex),
         (error, nowMs, next) -> {
@@ -283,7 +284,7 @@ public final class GroupStateWriteQueue {
    * Rejects all waiting and future operations. Operations whose log write is already in flight
    * complete when that write does.
    */
-  public void close(ErrorCode error, CoordinatorEffects out) {
+  public void close(ErrorCode error, CoordinatorRecordsAndResponses out) {
     closeError = error;
     waiting.forEach(operation -> operation.reject(error, out));
     waiting.clear();

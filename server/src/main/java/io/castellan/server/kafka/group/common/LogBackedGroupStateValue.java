@@ -6,15 +6,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link LogBackedGroupStateMap} with at most one row, for group-level values such as the epoch.
- * Owned by its group.
+ * A {@link GroupCoordinatorRecordMap} with at most one row, for group-level values such as the
+ * epoch. Owned by its group.
  *
  * @param <V> an immutable value
  */
 public final class LogBackedGroupStateValue<V> {
   private static final String ROW = "";
 
-  private final LogBackedGroupStateMap<String, V> table;
+  private final GroupCoordinatorRecordMap<String, V> table;
   private final V defaultValue;
 
   /**
@@ -28,7 +28,8 @@ public final class LogBackedGroupStateValue<V> {
       V defaultValue,
       Function<@Nullable V, CoordinatorRecord> serializer) {
     this.defaultValue = defaultValue;
-    this.table = new LogBackedGroupStateMap<>(writeQueue, (row, value) -> serializer.apply(value));
+    this.table =
+        new GroupCoordinatorRecordMap<>(writeQueue, (row, value) -> serializer.apply(value));
   }
 
   /** Returns the stored value, or the default if none is stored. */

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.common;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 
@@ -44,7 +44,7 @@ public final class MemberExpiryOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorEffects out) {
+  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
     onRollback.run();
   }
 }

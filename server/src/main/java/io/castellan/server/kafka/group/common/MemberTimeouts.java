@@ -23,7 +23,7 @@ public final class MemberTimeouts {
     boolean awaitsRevocation();
   }
 
-  private final LogBackedGroupStateMap<String, ?> members;
+  private final GroupCoordinatorRecordMap<String, ?> members;
   private final GroupMemberDeadlines sessions = new GroupMemberDeadlines();
   private final GroupMemberDeadlines rebalances = new GroupMemberDeadlines();
 
@@ -38,7 +38,7 @@ public final class MemberTimeouts {
    *
    * @param members the group's members by member id
    */
-  public MemberTimeouts(LogBackedGroupStateMap<String, ?> members) {
+  public MemberTimeouts(GroupCoordinatorRecordMap<String, ?> members) {
     this.members = members;
   }
 

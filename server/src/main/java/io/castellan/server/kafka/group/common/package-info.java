@@ -3,7 +3,7 @@
  *
  * <p>A group with server-side assignment ({@link
  * io.castellan.server.kafka.group.common.ModernGroup}) keeps its state in {@link
- * io.castellan.server.kafka.group.common.LogBackedGroupStateMap}s, whose rows are the records of
+ * io.castellan.server.kafka.group.common.GroupCoordinatorRecordMap}s, whose rows are the records of
  * the log. Each request becomes a {@link
  * io.castellan.server.kafka.group.common.GroupCoordinatorOperation}. The {@link
  * io.castellan.server.kafka.group.common.GroupStateWriteQueue} orders operations and log writes,

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
@@ -27,14 +27,14 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
   private final int epoch;
   private final Map<String, ConsumerGroupMember> members;
   private final ClassicGroupPartitionOwners owners;
-  private final Consumer<CoordinatorEffects> onFailure;
+  private final Consumer<CoordinatorRecordsAndResponses> onFailure;
 
   private ClassicGroupUpgradeOperation(
       ConsumerGroupPersistentState tables,
       int epoch,
       Map<String, ConsumerGroupMember> members,
       ClassicGroupPartitionOwners owners,
-      Consumer<CoordinatorEffects> onFailure) {
+      Consumer<CoordinatorRecordsAndResponses> onFailure) {
     this.tables = tables;
     this.epoch = epoch;
     this.members = members;
@@ -54,7 +54,7 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
       PersistedClassicGroup group,
       ConsumerGroupPersistentState tables,
       ClusterImage image,
-      Consumer<CoordinatorEffects> onFailure) {
+      Consumer<CoordinatorRecordsAndResponses> onFailure) {
     Map<String, ConsumerGroupMember> members = new HashMap<>();
     ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
     String protocolName = group.protocolName();
@@ -126,7 +126,7 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorEffects out) {
+  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
     onFailure.accept(out);
   }
 }

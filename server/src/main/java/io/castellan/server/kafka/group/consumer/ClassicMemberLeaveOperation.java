@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,12 +42,12 @@ final class ClassicMemberLeaveOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorEffects responses) {
+  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
     responses.respond(callback, outcome);
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorEffects out) {
+  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
     group.onRollback();
     out.respond(callback, error);
   }

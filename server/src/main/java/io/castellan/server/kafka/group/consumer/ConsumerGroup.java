@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -32,10 +32,10 @@ public final class ConsumerGroup implements ModernGroup {
   final ConsumerGroupPersistentState tables;
   final ConsumerGroupMemberValidator validator;
   final ConsumerTargetAssignmentUpdater targetAssigner;
-  final RegexSubscriptions regexes;
+  final RegexSubscriptionRefresher regexes;
   final MemberTimeouts timeouts;
 
-  final ClassicMemberAdapter classicMembers;
+  final ClassicToConsumerProtocolAdapter classicMembers;
 
   private final String id;
   private final ConsumerGroupContext context;
@@ -57,14 +57,14 @@ public final class ConsumerGroup implements ModernGroup {
     this.tables = new ConsumerGroupPersistentState(id, writeQueue);
     this.validator = new ConsumerGroupMemberValidator(tables, context.options());
     this.targetAssigner = new ConsumerTargetAssignmentUpdater(id, tables, context);
-    this.regexes = new RegexSubscriptions(id, tables, targetAssigner, context);
+    this.regexes = new RegexSubscriptionRefresher(id, tables, targetAssigner, context);
     this.timeouts = new MemberTimeouts(tables.members);
-    this.classicMembers = new ClassicMemberAdapter(this);
+    this.classicMembers = new ClassicToConsumerProtocolAdapter(this);
     this.migration = new GroupProtocolMigration(this, context, writeQueue, shardHandle);
     this.offsetValidator = new ConsumerOffsetEpochValidator(tables, context.cluster());
   }
 
-  private void onWritten(long nowMs, CoordinatorEffects out) {
+  private void onWritten(long nowMs, CoordinatorRecordsAndResponses out) {
     timeouts.onWritten(nowMs);
     if (writeQueue.isIdle()) {
       migration.maybeDowngrade(out);
@@ -81,7 +81,7 @@ public final class ConsumerGroup implements ModernGroup {
       ConsumerHeartbeatRequest request,
       Consumer<ConsumerHeartbeatResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (request.epoch() < 0) {
       writeQueue.submit(new ConsumerGroupLeaveOperation(this, request, callback), nowMs, out);
       return;
@@ -95,7 +95,7 @@ public final class ConsumerGroup implements ModernGroup {
 
   /** Applies the result of {@link TopicRegexResolver#resolve}. */
   public void onRegexesResolved(
-      Map<String, List<String>> topicsByRegex, long nowMs, CoordinatorEffects out) {
+      Map<String, List<String>> topicsByRegex, long nowMs, CoordinatorRecordsAndResponses out) {
     writeQueue.submit(regexes.resultOperation(topicsByRegex), nowMs, out);
   }
 
@@ -108,11 +108,11 @@ public final class ConsumerGroup implements ModernGroup {
       Consumer<DescribedConsumerGroup> callback,
       Consumer<ErrorCode> onError,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     writeQueue.submit(
         new GroupCoordinatorOperation() {
           @Override
-          public void respond(long laterMs, CoordinatorEffects responses) {
+          public void respond(long laterMs, CoordinatorRecordsAndResponses responses) {
             String assignor = tables.index.preferredAssignor();
             responses.respond(
                 callback,
@@ -123,7 +123,7 @@ public final class ConsumerGroup implements ModernGroup {
           }
 
           @Override
-          public void reject(ErrorCode error, CoordinatorEffects rejections) {
+          public void reject(ErrorCode error, CoordinatorRecordsAndResponses rejections) {
             rejections.respond(onError, error);
           }
         },
@@ -132,13 +132,13 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   /** Returns the entry point for requests from classic protocol members. */
-  public ClassicMemberAdapter classicMembers() {
+  public ClassicToConsumerProtocolAdapter classicMembers() {
     return classicMembers;
   }
 
   // ---- methods that the group's heartbeat, join and leave operations call ----
 
-  void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorEffects out) {
+  void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorRecordsAndResponses out) {
     writeQueue.submit(operation, nowMs, out);
   }
 
@@ -294,7 +294,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public boolean upgradeFrom(Group previous, long nowMs, CoordinatorEffects out) {
+  public boolean upgradeFrom(Group previous, long nowMs, CoordinatorRecordsAndResponses out) {
     return migration.upgradeFrom(previous, nowMs, out);
   }
 
@@ -304,7 +304,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public void onLoaded(long nowMs, CoordinatorEffects out) {
+  public void onLoaded(long nowMs, CoordinatorRecordsAndResponses out) {
     startSessions(nowMs);
   }
 
@@ -346,7 +346,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorEffects out) {
+  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
     List<String> expired = timeouts.pollExpired(nowMs);
     // Cancel the rebalance timeouts of the expired members. If a late heartbeat keeps one of them
     // in the group, it then gets a full rebalance timeout again.
@@ -361,7 +361,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorEffects out) {
+  public void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
     writeQueue.close(error, out);
   }
 }

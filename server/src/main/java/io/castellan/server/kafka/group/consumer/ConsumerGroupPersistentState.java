@@ -9,9 +9,9 @@ import io.castellan.kafka.protocol.message.ConsumerGroupRegularExpressionRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMemberRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMetadataRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupCoordinatorRecordMap;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.LogBackedGroupStateMap;
 import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
@@ -35,11 +35,11 @@ final class ConsumerGroupPersistentState {
   /** Whether the log has a partition metadata record written by a broker before 4.1. */
   final LogBackedGroupStateValue<Boolean> legacyPartitionMetadata;
 
-  final LogBackedGroupStateMap<String, ConsumerGroupMember> members;
+  final GroupCoordinatorRecordMap<String, ConsumerGroupMember> members;
   final LogBackedGroupStateValue<TargetAssignmentEpoch> targetEpoch;
-  final LogBackedGroupStateMap<String, Set<TopicIdPartition>> targetAssignments;
-  final LogBackedGroupStateMap<String, ConsumerMemberAssignment> currentAssignments;
-  final LogBackedGroupStateMap<String, ResolvedRegularExpression> regexes;
+  final GroupCoordinatorRecordMap<String, Set<TopicIdPartition>> targetAssignments;
+  final GroupCoordinatorRecordMap<String, ConsumerMemberAssignment> currentAssignments;
+  final GroupCoordinatorRecordMap<String, ResolvedRegularExpression> regexes;
 
   ConsumerGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
     epoch =
@@ -49,7 +49,7 @@ final class ConsumerGroupPersistentState {
         new LogBackedGroupStateValue<>(
             writeQueue, false, row -> ConsumerGroupRecordSerde.partitionMetadataTombstone(groupId));
     members =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue,
             (memberId, row) -> ConsumerGroupRecordSerde.member(groupId, memberId, row),
             index::onMemberChanged);
@@ -59,15 +59,15 @@ final class ConsumerGroupPersistentState {
             INITIAL_TARGET_EPOCH,
             row -> ConsumerGroupRecordSerde.targetEpoch(groupId, row));
     targetAssignments =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue, (memberId, row) -> ConsumerGroupRecordSerde.target(groupId, memberId, row));
     currentAssignments =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue,
             (memberId, row) -> ConsumerGroupRecordSerde.current(groupId, memberId, row),
             index::onAssignmentChanged);
     regexes =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue, (regex, row) -> ConsumerGroupRecordSerde.regex(groupId, regex, row));
   }
 

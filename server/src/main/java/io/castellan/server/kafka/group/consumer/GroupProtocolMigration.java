@@ -2,8 +2,8 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
@@ -40,7 +40,7 @@ final class GroupProtocolMigration {
   }
 
   /** Starts an online upgrade; see {@link ModernGroup#upgradeFrom}. */
-  boolean upgradeFrom(Group previous, long nowMs, CoordinatorEffects out) {
+  boolean upgradeFrom(Group previous, long nowMs, CoordinatorRecordsAndResponses out) {
     if (!(previous instanceof ClassicGroup classic)
         || !context.options().migration().allowsUpgrade()
         || !classic.protocolType().equals(group.protocolType())) {
@@ -69,7 +69,8 @@ final class GroupProtocolMigration {
    * Restores the classic group after the upgrade write failed, and fails waiting requests so that
    * clients retry. The upgrade records may have reached the log anyway, so they are tombstoned.
    */
-  private void revertUpgrade(PersistedClassicGroup stored, long nowMs, CoordinatorEffects out) {
+  private void revertUpgrade(
+      PersistedClassicGroup stored, long nowMs, CoordinatorRecordsAndResponses out) {
     if (writeQueue.isClosed()) {
       // Do not restore the classic group, because the group has moved to another coordinator.
       return;
@@ -81,7 +82,7 @@ final class GroupProtocolMigration {
   }
 
   /** Downgrades the group to the classic protocol if only classic members remain. */
-  void maybeDowngrade(CoordinatorEffects out) {
+  void maybeDowngrade(CoordinatorRecordsAndResponses out) {
     int count = tables.members.rows().size();
     if (count == 0
         || tables.index.classicCount() < count

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import java.util.List;
@@ -82,7 +82,7 @@ final class ShareGroupHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorEffects responses) {
+  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
     if (rejection != null) {
       responses.respond(callback, rejection);
       return;
@@ -119,7 +119,7 @@ final class ShareGroupHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorEffects out) {
+  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
     group.targetAssigner.onRollback();
     out.respond(callback, ShareHeartbeatResult.forError(error, null));
   }

@@ -4,9 +4,9 @@ import static io.castellan.server.kafka.group.common.GroupRecordSerde.readRow;
 
 import io.castellan.kafka.protocol.message.ShareGroupRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupCoordinatorRecordMap;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.LogBackedGroupStateMap;
 import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
@@ -25,10 +25,10 @@ final class ShareGroupPersistentState {
   static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(0, 0);
 
   final LogBackedGroupStateValue<GroupEpoch> epoch;
-  final LogBackedGroupStateMap<String, ShareGroupMember> members;
+  final GroupCoordinatorRecordMap<String, ShareGroupMember> members;
   final LogBackedGroupStateValue<TargetAssignmentEpoch> targetEpoch;
-  final LogBackedGroupStateMap<String, Set<TopicIdPartition>> targetAssignments;
-  final LogBackedGroupStateMap<String, ShareMemberAssignment> currentAssignments;
+  final GroupCoordinatorRecordMap<String, Set<TopicIdPartition>> targetAssignments;
+  final GroupCoordinatorRecordMap<String, ShareMemberAssignment> currentAssignments;
   final LogBackedGroupStateValue<ShareStatePartitionMetadata> stateMetadata;
 
   ShareGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
@@ -36,7 +36,7 @@ final class ShareGroupPersistentState {
         new LogBackedGroupStateValue<>(
             writeQueue, INITIAL_GROUP_EPOCH, row -> ShareGroupRecordSerde.epoch(groupId, row));
     members =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.member(groupId, memberId, row));
     targetEpoch =
         new LogBackedGroupStateValue<>(
@@ -44,10 +44,10 @@ final class ShareGroupPersistentState {
             INITIAL_TARGET_EPOCH,
             row -> ShareGroupRecordSerde.targetEpoch(groupId, row));
     targetAssignments =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.target(groupId, memberId, row));
     currentAssignments =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.current(groupId, memberId, row));
     stateMetadata =
         new LogBackedGroupStateValue<>(

@@ -100,11 +100,17 @@ final class StreamsAssignmentReconciler {
             }
           });
       return new StreamsMemberAssignment(
-          epoch, previousEpoch(current, epoch), StreamsMemberState.UNREVOKED_TASKS, kept, revoked);
+          epoch,
+          previousEpoch(current, epoch),
+          StreamsMemberReconciliationState.UNREVOKED_TASKS,
+          kept,
+          revoked);
     }
     kept.putAll(granted);
-    StreamsMemberState state =
-        hasUnreleasedTasks ? StreamsMemberState.UNRELEASED_TASKS : StreamsMemberState.STABLE;
+    StreamsMemberReconciliationState state =
+        hasUnreleasedTasks
+            ? StreamsMemberReconciliationState.UNRELEASED_TASKS
+            : StreamsMemberReconciliationState.STABLE;
     return new StreamsMemberAssignment(
         targetEpoch, previousEpoch(current, targetEpoch), state, kept, new TreeMap<>());
   }

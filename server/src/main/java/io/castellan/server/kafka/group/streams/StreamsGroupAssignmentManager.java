@@ -248,7 +248,8 @@ final class StreamsGroupAssignmentManager {
             .map(tables::currentAssignmentOf)
             .allMatch(
                 current ->
-                    current.state() == StreamsMemberState.STABLE && current.epoch() == epoch);
+                    current.state() == StreamsMemberReconciliationState.STABLE
+                        && current.epoch() == epoch);
     return reconciled ? "Stable" : "Reconciling";
   }
 }

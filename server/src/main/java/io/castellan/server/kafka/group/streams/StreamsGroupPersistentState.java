@@ -7,9 +7,9 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMember;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.group.common.GroupCoordinatorRecordMap;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.LogBackedGroupStateMap;
 import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
@@ -31,10 +31,10 @@ final class StreamsGroupPersistentState {
   private final String groupId;
   final LogBackedGroupStateValue<Metadata> group;
   final LogBackedGroupStateValue<TargetMetadata> targetEpoch;
-  private final LogBackedGroupStateMap<String, Topology> topology;
-  final LogBackedGroupStateMap<String, MemberMetadata> members;
-  final LogBackedGroupStateMap<String, SortedMap<TaskId, StreamsTaskRole>> targetAssignments;
-  final LogBackedGroupStateMap<String, StreamsMemberAssignment> currentAssignments;
+  private final GroupCoordinatorRecordMap<String, Topology> topology;
+  final GroupCoordinatorRecordMap<String, MemberMetadata> members;
+  final GroupCoordinatorRecordMap<String, SortedMap<TaskId, StreamsTaskRole>> targetAssignments;
+  final GroupCoordinatorRecordMap<String, StreamsMemberAssignment> currentAssignments;
 
   final StreamsTaskOwnerIndex owners = new StreamsTaskOwnerIndex(this::processOf);
   private final Map<String, String> staticMembers = new HashMap<>();
@@ -55,19 +55,19 @@ final class StreamsGroupPersistentState {
                 StreamsGroupRecordSerde.ofGroup(
                     StreamsGroupRecordSerde.TARGET_EPOCH, groupId, value));
     this.topology =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue,
             (id, value) ->
                 StreamsGroupRecordSerde.ofGroup(StreamsGroupRecordSerde.TOPOLOGY, id, value));
     this.members =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue,
             (id, value) ->
                 StreamsGroupRecordSerde.ofMember(
                     StreamsGroupRecordSerde.MEMBER, groupId, id, value),
             this::onMemberChanged);
     this.targetAssignments =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue,
             (id, tasks) ->
                 StreamsGroupRecordSerde.ofMember(
@@ -76,7 +76,7 @@ final class StreamsGroupPersistentState {
                     id,
                     tasks == null ? null : StreamsGroupRecordSerde.target(tasks)));
     this.currentAssignments =
-        new LogBackedGroupStateMap<>(
+        new GroupCoordinatorRecordMap<>(
             writeQueue,
             (id, current) ->
                 StreamsGroupRecordSerde.ofMember(

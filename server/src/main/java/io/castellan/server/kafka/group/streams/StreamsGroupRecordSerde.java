@@ -124,7 +124,7 @@ final class StreamsGroupRecordSerde {
     return new StreamsMemberAssignment(
         member.memberEpoch(),
         member.previousMemberEpoch(),
-        StreamsMemberState.of(member.state()),
+        StreamsMemberReconciliationState.of(member.state()),
         assigned,
         pendingRevocation);
   }

@@ -16,14 +16,14 @@ import java.util.TreeMap;
 public record StreamsMemberAssignment(
     int epoch,
     int previousEpoch,
-    StreamsMemberState state,
+    StreamsMemberReconciliationState state,
     SortedMap<TaskId, StreamsTaskRoleAndEpoch> assigned,
     SortedMap<TaskId, StreamsTaskRoleAndEpoch> pendingRevocation)
     implements MemberTimeouts.Assignment {
 
   /** The assignment of a new member. */
   static final StreamsMemberAssignment NONE =
-      new StreamsMemberAssignment(0, -1, StreamsMemberState.STABLE, none(), none());
+      new StreamsMemberAssignment(0, -1, StreamsMemberReconciliationState.STABLE, none(), none());
 
   /** Makes immutable copies of the maps. */
   public StreamsMemberAssignment {
@@ -43,6 +43,6 @@ public record StreamsMemberAssignment(
 
   @Override
   public boolean awaitsRevocation() {
-    return state == StreamsMemberState.UNREVOKED_TASKS;
+    return state == StreamsMemberReconciliationState.UNREVOKED_TASKS;
   }
 }

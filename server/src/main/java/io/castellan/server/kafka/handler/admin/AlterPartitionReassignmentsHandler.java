@@ -13,7 +13,7 @@ import io.castellan.server.kafka.controller.core.ReassignmentError;
 import io.castellan.server.kafka.handler.RequestPartitionDeduplicator;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public final class AlterPartitionReassignmentsHandler
   public void handle(
       RequestContext context,
       AlterPartitionReassignments.Request request,
-      KafkaResponder<AlterPartitionReassignments.Response> responder) {
+      KafkaRequestResponder<AlterPartitionReassignments.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
       responder.send(
           errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));

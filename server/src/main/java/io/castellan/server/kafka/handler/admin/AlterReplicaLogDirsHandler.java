@@ -10,7 +10,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -48,7 +48,7 @@ public final class AlterReplicaLogDirsHandler
   public void handle(
       RequestContext context,
       AlterReplicaLogDirs.Request request,
-      KafkaResponder<AlterReplicaLogDirs.Response> responder) {
+      KafkaRequestResponder<AlterReplicaLogDirs.Response> responder) {
     boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
     // If a partition appears more than once, its last entry wins.
     Map<TopicPartition, String> targets = new LinkedHashMap<>();

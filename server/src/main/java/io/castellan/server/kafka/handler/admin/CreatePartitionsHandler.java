@@ -14,7 +14,7 @@ import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ public final class CreatePartitionsHandler
   public void handle(
       RequestContext context,
       CreatePartitions.Request request,
-      KafkaResponder<CreatePartitions.Response> responder) {
+      KafkaRequestResponder<CreatePartitions.Response> responder) {
     Map<String, Integer> occurrences = new HashMap<>();
     Map<String, CreatePartitions.Request.Topic> distinct = new LinkedHashMap<>();
     for (CreatePartitions.Request.Topic topic : request.topics()) {

@@ -22,7 +22,7 @@ import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -63,7 +63,7 @@ public final class CreateTopicsHandler
   public void handle(
       RequestContext context,
       CreateTopics.Request request,
-      KafkaResponder<CreateTopics.Response> responder) {
+      KafkaRequestResponder<CreateTopics.Response> responder) {
     CpuHeavyRequestExecutor.run(
         request.topics().size(), context, responder, () -> createAll(context, request, responder));
   }
@@ -71,7 +71,7 @@ public final class CreateTopicsHandler
   private void createAll(
       RequestContext context,
       CreateTopics.Request request,
-      KafkaResponder<CreateTopics.Response> responder) {
+      KafkaRequestResponder<CreateTopics.Response> responder) {
     Map<String, Integer> occurrences = new HashMap<>();
     request.topics().forEach(topic -> occurrences.merge(topic.name(), 1, Integer::sum));
     List<CreateTopics.Request.CreatableTopic> distinct = new ArrayList<>();

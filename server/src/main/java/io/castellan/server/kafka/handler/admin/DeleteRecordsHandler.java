@@ -7,7 +7,7 @@ import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestPartitionDeduplicator;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -35,7 +35,7 @@ public final class DeleteRecordsHandler
   public void handle(
       RequestContext context,
       DeleteRecords.Request request,
-      KafkaResponder<DeleteRecords.Response> responder) {
+      KafkaRequestResponder<DeleteRecords.Response> responder) {
     List<DeleteRecords.Request.Topic> topics =
         RequestPartitionDeduplicator.lastWins(
             request.topics(),
@@ -49,7 +49,7 @@ public final class DeleteRecordsHandler
   private void deleteAll(
       RequestContext context,
       DeleteRecords.Request request,
-      KafkaResponder<DeleteRecords.Response> responder) {
+      KafkaRequestResponder<DeleteRecords.Response> responder) {
     int topics = request.topics().size();
     DeleteRecords.Response.PartitionResult[][] results =
         new DeleteRecords.Response.PartitionResult[topics][];

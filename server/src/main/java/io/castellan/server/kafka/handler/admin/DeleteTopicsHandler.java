@@ -5,15 +5,15 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics.Response.DeletableTopicResult;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.membership.ZkTopicAdmin;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -58,9 +58,9 @@ public final class DeleteTopicsHandler
   public void handle(
       RequestContext context,
       DeleteTopics.Request request,
-      KafkaResponder<DeleteTopics.Response> responder) {
-    RequestEntryDeduplicator<DeleteTopics.Request.DeleteTopicState> deduplicator =
-        RequestEntryDeduplicator.of(
+      KafkaRequestResponder<DeleteTopics.Response> responder) {
+    KafkaRequestItemDeduplicator<DeleteTopics.Request.DeleteTopicState> deduplicator =
+        KafkaRequestItemDeduplicator.of(
             requestedTopics(context, request),
             topic -> topic.topicId() + (topic.name() == null ? "" : "/" + topic.name()));
     List<DeleteTopics.Request.DeleteTopicState> requested = deduplicator.distinct();

@@ -10,7 +10,7 @@ import io.castellan.server.kafka.handler.DiskReadExecutor;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
@@ -70,7 +70,7 @@ public final class DescribeLogDirsHandler
   public void handle(
       RequestContext context,
       DescribeLogDirs.Request request,
-      KafkaResponder<DescribeLogDirs.Response> responder) {
+      KafkaRequestResponder<DescribeLogDirs.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE)) {
       responder.send(
           new DescribeLogDirs.Response(

@@ -8,7 +8,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ public final class ElectLeadersHandler
   public void handle(
       RequestContext context,
       ElectLeaders.Request request,
-      KafkaResponder<ElectLeaders.Response> responder) {
+      KafkaRequestResponder<ElectLeaders.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
       responder.send(
           new ElectLeaders.Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));

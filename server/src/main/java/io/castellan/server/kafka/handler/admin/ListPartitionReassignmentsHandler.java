@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.O
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.TopicZnode;
@@ -33,7 +33,7 @@ public final class ListPartitionReassignmentsHandler
   public void handle(
       RequestContext context,
       ListPartitionReassignments.Request request,
-      KafkaResponder<ListPartitionReassignments.Response> responder) {
+      KafkaRequestResponder<ListPartitionReassignments.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE)) {
       responder.send(
           errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
@@ -47,7 +47,7 @@ public final class UpdateFeaturesHandler
   public void handle(
       RequestContext context,
       UpdateFeatures.Request request,
-      KafkaResponder<UpdateFeatures.Response> responder) {
+      KafkaRequestResponder<UpdateFeatures.Response> responder) {
     if (!metadataCache.isController()) {
       responder.send(errorResponse(new KafkaAdminApiError(ErrorCode.NOT_CONTROLLER, null)));
     } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
@@ -77,7 +77,7 @@ public final class UpdateFeaturesHandler
       UpdateFeatures.Request request,
       int version,
       List<Map<String, BrokerZnode.FeatureRange>> brokers,
-      KafkaResponder<UpdateFeatures.Response> responder) {
+      KafkaRequestResponder<UpdateFeatures.Response> responder) {
     FinalizedFeatures before = metadataCache.image().features();
     Map<String, Integer> after = new TreeMap<>(before.levels());
     List<UpdatableFeatureResult> results = new ArrayList<>();

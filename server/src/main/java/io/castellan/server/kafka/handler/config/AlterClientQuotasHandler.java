@@ -15,7 +15,7 @@ import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
@@ -55,7 +55,7 @@ public final class AlterClientQuotasHandler
   public void handle(
       RequestContext context,
       Request request,
-      KafkaResponder<AlterClientQuotas.Response> responder) {
+      KafkaRequestResponder<AlterClientQuotas.Response> responder) {
     List<Request.EntryData> entries = mergeByEntity(request.entries());
     KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(entries.size());
     OrderedAsyncResultCollector<EntryData> outcomes =

@@ -7,12 +7,12 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.List;
 import java.util.Map;
@@ -48,13 +48,13 @@ public final class AlterConfigsHandler
   public void handle(
       RequestContext context,
       AlterConfigs.Request request,
-      KafkaResponder<AlterConfigs.Response> responder) {
+      KafkaRequestResponder<AlterConfigs.Response> responder) {
     List<AlterConfigs.Request.Resource> resources = request.resources();
     OrderedAsyncResultCollector<ResourceResponse> outcomes =
         new OrderedAsyncResultCollector<>(
             resources.size(), all -> responder.send(new AlterConfigs.Response(0, all)));
-    RequestEntryDeduplicator<?> deduplicator =
-        RequestEntryDeduplicator.of(
+    KafkaRequestItemDeduplicator<?> deduplicator =
+        KafkaRequestItemDeduplicator.of(
             resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;

@@ -10,7 +10,7 @@ import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
@@ -38,7 +38,7 @@ public final class DescribeClientQuotasHandler
   public void handle(
       RequestContext context,
       DescribeClientQuotas.Request request,
-      KafkaResponder<DescribeClientQuotas.Response> responder) {
+      KafkaRequestResponder<DescribeClientQuotas.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE_CONFIGS)) {
       responder.send(
           errorResponse(new KafkaAdminApiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null)));

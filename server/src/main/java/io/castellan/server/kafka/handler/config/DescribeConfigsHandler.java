@@ -16,7 +16,7 @@ import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.logging.LoggerLevelManager;
@@ -55,7 +55,7 @@ public final class DescribeConfigsHandler
   public void handle(
       RequestContext context,
       DescribeConfigs.Request request,
-      KafkaResponder<DescribeConfigs.Response> responder) {
+      KafkaRequestResponder<DescribeConfigs.Response> responder) {
     // When estimating the request's CPU cost, count a broker resource as ten topic resources,
     // because a broker has about ten times as many configs as a topic.
     long weight =

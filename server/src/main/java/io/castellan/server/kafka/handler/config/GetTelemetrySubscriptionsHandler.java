@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.GetTelemetrySubscriptions;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import java.util.List;
@@ -35,7 +35,7 @@ public final class GetTelemetrySubscriptionsHandler
   public void handle(
       RequestContext context,
       GetTelemetrySubscriptions.Request request,
-      KafkaResponder<GetTelemetrySubscriptions.Response> responder) {
+      KafkaRequestResponder<GetTelemetrySubscriptions.Response> responder) {
     Uuid requestedId = request.clientInstanceId();
     Uuid id = requestedId.isZero() ? ClientTelemetryManager.newClientInstanceId() : requestedId;
     ClientTelemetryManager.ClientSubscription subscription =

@@ -9,12 +9,12 @@ import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
 import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.HashSet;
@@ -54,13 +54,13 @@ public final class IncrementalAlterConfigsHandler
   public void handle(
       RequestContext context,
       IncrementalAlterConfigs.Request request,
-      KafkaResponder<IncrementalAlterConfigs.Response> responder) {
+      KafkaRequestResponder<IncrementalAlterConfigs.Response> responder) {
     List<IncrementalAlterConfigs.Request.AlterConfigsResource> resources = request.resources();
     OrderedAsyncResultCollector<AlterConfigsResourceResponse> outcomes =
         new OrderedAsyncResultCollector<>(
             resources.size(), all -> responder.send(new IncrementalAlterConfigs.Response(0, all)));
-    RequestEntryDeduplicator<?> deduplicator =
-        RequestEntryDeduplicator.of(
+    KafkaRequestItemDeduplicator<?> deduplicator =
+        KafkaRequestItemDeduplicator.of(
             resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.kafka.protocol.message.ListConfigResources.Response.ConfigResource;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
@@ -40,7 +40,7 @@ public final class ListConfigResourcesHandler
   public void handle(
       RequestContext context,
       ListConfigResources.Request request,
-      KafkaResponder<ListConfigResources.Response> responder) {
+      KafkaRequestResponder<ListConfigResources.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE_CONFIGS)) {
       responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.config;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.PushTelemetry;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import java.util.Map;
@@ -30,7 +30,7 @@ public final class PushTelemetryHandler
   public void handle(
       RequestContext context,
       PushTelemetry.Request request,
-      KafkaResponder<PushTelemetry.Response> responder) {
+      KafkaRequestResponder<PushTelemetry.Response> responder) {
     Map<String, String> attributes =
         GetTelemetrySubscriptionsHandler.matchAttributes(context, request.clientInstanceId());
     executor.execute(

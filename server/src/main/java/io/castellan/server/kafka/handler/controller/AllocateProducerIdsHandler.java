@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 
@@ -30,7 +30,7 @@ public final class AllocateProducerIdsHandler
   public void handle(
       RequestContext context,
       AllocateProducerIds.Request request,
-      KafkaResponder<AllocateProducerIds.Response> responder) {
+      KafkaRequestResponder<AllocateProducerIds.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
       responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;

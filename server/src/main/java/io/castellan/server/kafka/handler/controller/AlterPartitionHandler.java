@@ -17,7 +17,7 @@ import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
@@ -51,7 +51,7 @@ public final class AlterPartitionHandler
   public void handle(
       RequestContext context,
       AlterPartition.Request request,
-      KafkaResponder<AlterPartition.Response> responder) {
+      KafkaRequestResponder<AlterPartition.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
       responder.send(new Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
       return;
@@ -72,7 +72,7 @@ public final class AlterPartitionHandler
       ActiveControllerApi controller,
       int version,
       AlterPartition.Request request,
-      KafkaResponder<AlterPartition.Response> responder) {
+      KafkaRequestResponder<AlterPartition.Response> responder) {
     OrderedAsyncResultCollector<Response.TopicData> topics =
         new OrderedAsyncResultCollector<>(
             request.topics().size(),

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.kafka.protocol.message.ControlledShutdown.Response.RemainingPartition;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class ControlledShutdownHandler
   public void handle(
       RequestContext context,
       ControlledShutdown.Request request,
-      KafkaResponder<ControlledShutdown.Response> responder) {
+      KafkaRequestResponder<ControlledShutdown.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
       responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.LeaderAndIsr;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -45,9 +45,9 @@ public final class LeaderAndIsrHandler
     }
   }
 
-  private final ControlPlaneHandlerContext controlPlane;
+  private final ControllerRequestHandlerContext controlPlane;
 
-  public LeaderAndIsrHandler(ControlPlaneHandlerContext controlPlane) {
+  public LeaderAndIsrHandler(ControllerRequestHandlerContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 
@@ -55,7 +55,7 @@ public final class LeaderAndIsrHandler
   public void handle(
       RequestContext context,
       LeaderAndIsr.Request request,
-      KafkaResponder<LeaderAndIsr.Response> responder) {
+      KafkaRequestResponder<LeaderAndIsr.Response> responder) {
     ErrorCode epochError =
         controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
     if (epochError != ErrorCode.NONE) {
@@ -99,7 +99,7 @@ public final class LeaderAndIsrHandler
   private void applyStates(
       List<LeaderAndIsr.Request.TopicState> topics,
       int version,
-      KafkaResponder<LeaderAndIsr.Response> responder) {
+      KafkaRequestResponder<LeaderAndIsr.Response> responder) {
     List<PartitionResult> outcomes = new ArrayList<>();
     for (LeaderAndIsr.Request.TopicState topic : topics) {
       Map<String, String> config = controlPlane.image().topicConfig(topic.topicName());
@@ -112,7 +112,7 @@ public final class LeaderAndIsrHandler
                 controlPlane
                     .replicaStateApplier()
                     .becomeLeaderOrFollower(
-                        new io.castellan.server.kafka.partition.LeaderAndIsrState(
+                        new io.castellan.server.kafka.partition.LeaderAndIsrPartitionState(
                             partition,
                             topic.topicId(),
                             state.leader(),

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,9 +32,9 @@ public final class StopReplicaHandler
     }
   }
 
-  private final ControlPlaneHandlerContext controlPlane;
+  private final ControllerRequestHandlerContext controlPlane;
 
-  public StopReplicaHandler(ControlPlaneHandlerContext controlPlane) {
+  public StopReplicaHandler(ControllerRequestHandlerContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 
@@ -42,7 +42,7 @@ public final class StopReplicaHandler
   public void handle(
       RequestContext context,
       StopReplica.Request request,
-      KafkaResponder<StopReplica.Response> responder) {
+      KafkaRequestResponder<StopReplica.Response> responder) {
     ErrorCode epochError =
         controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
     if (epochError != ErrorCode.NONE) {

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.handler.controller;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
@@ -34,8 +34,8 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
-  ClusterDelta deltaFrom(ClusterImage image) {
-    ClusterDelta delta = new ClusterDelta();
+  ClusterMetadataDelta deltaFrom(ClusterImage image) {
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.setController(request.controllerId());
     Map<Integer, BrokerImage> brokers = new TreeMap<>();
     for (UpdateMetadata.Request.Broker broker : request.liveBrokers()) {
@@ -86,7 +86,7 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
    * with a new ID.
    */
   private static void putTopic(
-      ClusterDelta delta,
+      ClusterMetadataDelta delta,
       Set<Integer> liveBrokers,
       ClusterImage image,
       String name,

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 
 /**
@@ -16,9 +16,9 @@ import io.castellan.server.kafka.network.RequestContext;
  */
 public final class UpdateMetadataHandler
     implements KafkaApiHandler<UpdateMetadata.Request, UpdateMetadata.Response> {
-  private final ControlPlaneHandlerContext controlPlane;
+  private final ControllerRequestHandlerContext controlPlane;
 
-  public UpdateMetadataHandler(ControlPlaneHandlerContext controlPlane) {
+  public UpdateMetadataHandler(ControllerRequestHandlerContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 
@@ -26,7 +26,7 @@ public final class UpdateMetadataHandler
   public void handle(
       RequestContext context,
       UpdateMetadata.Request request,
-      KafkaResponder<UpdateMetadata.Response> responder) {
+      KafkaRequestResponder<UpdateMetadata.Response> responder) {
     ErrorCode epochError =
         controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
     if (epochError != ErrorCode.NONE) {

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
 import io.castellan.server.kafka.quota.ClientQuotaType;
@@ -29,9 +29,9 @@ final class DelayedFetch {
   private final RequestedPartitionResolver partitions;
   private final RequestContext context;
   private final FetchContext fetchContext;
-  private final KafkaResponder<Fetch.Response> responder;
+  private final KafkaRequestResponder<Fetch.Response> responder;
   private final Executor readExecutor;
-  private final ColdFetchScheduler backfillScheduler;
+  private final CatchUpFetchThrottler backfillScheduler;
   private final int maxBytes;
   private final BrokerTopicStats topicStats;
   private final int minBytes;
@@ -47,7 +47,7 @@ final class DelayedFetch {
       RequestContext context,
       Fetch.Request request,
       FetchContext fetchContext,
-      KafkaResponder<Fetch.Response> responder) {
+      KafkaRequestResponder<Fetch.Response> responder) {
     this.partitions = handler.partitions();
     this.context = context;
     this.fetchContext = fetchContext;
@@ -75,8 +75,8 @@ final class DelayedFetch {
   }
 
   private void tryComplete() {
-    FetchReadAttempt attempt =
-        new FetchReadAttempt(partitions, context, fetchContext, params, minBytes, maxBytes);
+    FetchPartitionsReader attempt =
+        new FetchPartitionsReader(partitions, context, fetchContext, params, minBytes, maxBytes);
     try {
       attempt.read();
     } catch (RuntimeException e) {
@@ -91,8 +91,8 @@ final class DelayedFetch {
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
     if (!attempt.isFullyRead() || !attempt.isInPageCache() || needsConversion(attempt)) {
-      ColdFetchPayloadFactory backfill =
-          ColdFetchPayloadFactory.create(backfillScheduler, params.replica() != null);
+      CatchUpFetchPayloadFactory backfill =
+          CatchUpFetchPayloadFactory.create(backfillScheduler, params.replica() != null);
       readExecutor.execute(() -> continueOffEventLoop(attempt, backfill));
       return;
     }
@@ -106,18 +106,18 @@ final class DelayedFetch {
    * Closes the connection after an unexpected exception. When the fetch resumes after a delay or on
    * another thread, no caller would catch the exception, and the connection would hang.
    */
-  private void fail(FetchReadAttempt attempt, RuntimeException e) {
+  private void fail(FetchPartitionsReader attempt, RuntimeException e) {
     log.error("Unexpected error while handling a fetch request=[{}]", context, e);
     attempt.discard();
     responder.close("unexpected error while handling a fetch");
   }
 
-  private boolean canComplete(FetchReadAttempt attempt) {
+  private boolean canComplete(FetchPartitionsReader attempt) {
     return attempt.mustRespond() || attempt.hasEnoughBytes() || remainingNanos() <= 0;
   }
 
-  private boolean needsConversion(FetchReadAttempt attempt) {
-    return attempt.bytes() > 0 && context.version() < FetchReadAttempt.FIRST_WITH_BATCHES;
+  private boolean needsConversion(FetchPartitionsReader attempt) {
+    return attempt.bytes() > 0 && context.version() < FetchPartitionsReader.FIRST_WITH_BATCHES;
   }
 
   private static long maxBytesInQuotaWindow(RequestContext context) {
@@ -128,7 +128,7 @@ final class DelayedFetch {
    * Sends the response. As in Apache Kafka, a consumer over its quota gets an empty response and
    * fetches again after the throttle time.
    */
-  private void send(FetchReadAttempt attempt) {
+  private void send(FetchPartitionsReader attempt) {
     if (params.replica() == null
         && context.recordQuotaUsage(QUOTA_KEY, (double) attempt.bytes()) > 0) {
       context
@@ -150,14 +150,15 @@ final class DelayedFetch {
    * Continues the fetch on a lane for disk reads, so that a consumer reading old data does not
    * block the other connections of its event loop.
    */
-  private void continueOffEventLoop(FetchReadAttempt attempt, ColdFetchPayloadFactory backfill) {
+  private void continueOffEventLoop(
+      FetchPartitionsReader attempt, CatchUpFetchPayloadFactory backfill) {
     try (backfill) {
       completeOrDelay(attempt, backfill);
       backfill.readAhead();
     }
   }
 
-  private void completeOrDelay(FetchReadAttempt attempt, ColdFetchPayloadFactory backfill) {
+  private void completeOrDelay(FetchPartitionsReader attempt, CatchUpFetchPayloadFactory backfill) {
     boolean ready;
     try {
       attempt.readDeferred();
@@ -183,7 +184,7 @@ final class DelayedFetch {
    *
    * @return false if down-conversion left no data and the fetch can keep waiting
    */
-  private boolean prepare(FetchReadAttempt attempt, ColdFetchPayloadFactory backfill) {
+  private boolean prepare(FetchPartitionsReader attempt, CatchUpFetchPayloadFactory backfill) {
     if (!needsConversion(attempt)) {
       attempt.loadIntoPageCache(backfill);
       return true;
@@ -192,7 +193,7 @@ final class DelayedFetch {
     return attempt.bytes() > 0 || attempt.mustRespond() || remainingNanos() <= 0;
   }
 
-  private void delay(FetchReadAttempt attempt) {
+  private void delay(FetchPartitionsReader attempt) {
     DelayedFetchTrigger newTrigger =
         new DelayedFetchTrigger(
             Math.max(1, attempt.missingBytes()),

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
@@ -54,7 +54,8 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
   private final FetchSessionCache sessions;
   private final Executor readExecutor;
   private final FetchLimits limits;
-  private final Map<EventExecutor, ColdFetchScheduler> schedulersByLoop = new ConcurrentHashMap<>();
+  private final Map<EventExecutor, CatchUpFetchThrottler> schedulersByLoop =
+      new ConcurrentHashMap<>();
   private final BrokerTopicStats topicStats;
   private final ReplicationThrottle throttle;
   private volatile boolean loggedOldFollower;
@@ -88,14 +89,16 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
 
   @Override
   public void handle(
-      RequestContext context, Fetch.Request request, KafkaResponder<Fetch.Response> responder) {
+      RequestContext context,
+      Fetch.Request request,
+      KafkaRequestResponder<Fetch.Response> responder) {
     FetchContext fetchContext =
         sessions.newContext(request, context.version() >= FIRST_WITH_TOPIC_IDS);
     if (fetchContext.error() != ErrorCode.NONE) {
       responder.send(errorResponse(fetchContext.error(), FetchSessionCache.NO_SESSION));
       return;
     }
-    if (context.version() < FetchReadAttempt.FIRST_WITH_BATCHES
+    if (context.version() < FetchPartitionsReader.FIRST_WITH_BATCHES
         && request.replicaId() >= 0
         && !loggedOldFollower) {
       loggedOldFollower = true;
@@ -130,12 +133,12 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
   }
 
   /** Returns the scheduler that the fetches of one event loop share. */
-  ColdFetchScheduler backfillScheduler(EventExecutor loop) {
+  CatchUpFetchThrottler backfillScheduler(EventExecutor loop) {
     return schedulersByLoop.computeIfAbsent(loop, this::newBackfillScheduler);
   }
 
-  private ColdFetchScheduler newBackfillScheduler(EventExecutor loop) {
-    return new ColdFetchScheduler(
+  private CatchUpFetchThrottler newBackfillScheduler(EventExecutor loop) {
+    return new CatchUpFetchThrottler(
         (delayNanos, task) -> loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS),
         Clock.SYSTEM,
         limits.backfillPercent());

@@ -23,7 +23,7 @@ public final class FetchRequestPartition {
    * The fetch session's queue of partitions that must be read again. This partition is added to
    * that queue when it changes after being idle. Null if the partition is not in a session.
    */
-  private volatile @Nullable FetchSessionReadyPartitions wakeups;
+  private volatile @Nullable FetchSessionChangedPartitionQueue wakeups;
 
   /**
    * The time of the fetch session's last request before this partition was removed from the
@@ -56,7 +56,7 @@ public final class FetchRequestPartition {
     request = updated;
   }
 
-  void attachToSession(FetchSessionReadyPartitions sessionWakeups) {
+  void attachToSession(FetchSessionChangedPartitionQueue sessionWakeups) {
     wakeups = sessionWakeups;
   }
 
@@ -73,7 +73,7 @@ public final class FetchRequestPartition {
    *     next response
    */
   public void wake(boolean hasRecords) {
-    FetchSessionReadyPartitions sessionWakeups = wakeups;
+    FetchSessionChangedPartitionQueue sessionWakeups = wakeups;
     if (sessionWakeups != null) {
       sessionWakeups.add(this, hasRecords);
     }
@@ -84,7 +84,7 @@ public final class FetchRequestPartition {
    * this partition was removed from the session.
    */
   public long lastFetchMs() {
-    FetchSessionReadyPartitions sessionWakeups = wakeups;
+    FetchSessionChangedPartitionQueue sessionWakeups = wakeups;
     return sessionWakeups == null ? lastFetchBeforeRemovalMs : sessionWakeups.lastFetchMs();
   }
 

@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.partition.CaughtUpFollower;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
-import io.castellan.server.kafka.partition.FollowerFetchInfo;
+import io.castellan.server.kafka.partition.FollowerFetchProgress;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
-import io.castellan.server.kafka.partition.ParkedFollower;
 import io.castellan.server.kafka.partition.PartitionRole;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.lane.Lane;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * several times.
  */
 final class FollowerFetchProgressReporter {
-  private record Progress(HostedPartitionHandle partition, FollowerFetchInfo fetch) {}
+  private record Progress(HostedPartitionHandle partition, FollowerFetchProgress fetch) {}
 
   private final int brokerId;
   private final long brokerEpoch;
@@ -104,7 +104,7 @@ final class FollowerFetchProgressReporter {
   }
 
   private record ParkedSessionPartition(FetchRequestPartition target, int brokerId)
-      implements ParkedFollower {
+      implements CaughtUpFollower {
     @Override
     public long lastFetchMs() {
       return target.lastFetchMs();
@@ -167,7 +167,7 @@ final class FollowerFetchProgressReporter {
           .add(
               new Progress(
                   partition,
-                  new FollowerFetchInfo(
+                  new FollowerFetchProgress(
                       brokerId,
                       brokerEpoch,
                       leaderEpoch,

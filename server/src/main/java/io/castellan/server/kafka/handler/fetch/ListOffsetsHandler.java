@@ -10,7 +10,7 @@ import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionRole;
@@ -79,7 +79,7 @@ public final class ListOffsetsHandler
   public void handle(
       RequestContext context,
       ListOffsets.Request request,
-      KafkaResponder<ListOffsets.Response> responder) {
+      KafkaRequestResponder<ListOffsets.Response> responder) {
     if (needsDiskAccess(context, request)) {
       reads.respondAsync(context, responder, () -> find(context, request));
     } else {

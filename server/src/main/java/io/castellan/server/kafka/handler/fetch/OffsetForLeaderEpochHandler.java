@@ -6,7 +6,7 @@ import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -33,7 +33,7 @@ public final class OffsetForLeaderEpochHandler
   public void handle(
       RequestContext context,
       OffsetForLeaderEpoch.Request request,
-      KafkaResponder<OffsetForLeaderEpoch.Response> responder) {
+      KafkaRequestResponder<OffsetForLeaderEpoch.Response> responder) {
     List<OffsetForLeaderEpoch.Response.OffsetForLeaderTopicResult> topics =
         new ArrayList<>(request.topics().size());
     for (OffsetForLeaderEpoch.Request.OffsetForLeaderTopic topic : request.topics()) {

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
-import io.castellan.server.kafka.handler.PartitionLeaderHints;
+import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
@@ -135,7 +135,7 @@ record PartitionFetchResult(
    * Returns this result with its records loaded into the page cache, or an error result if they
    * cannot be read.
    */
-  PartitionFetchResult loaded(ColdFetchPayloadFactory backfill) {
+  PartitionFetchResult loaded(CatchUpFetchPayloadFactory backfill) {
     if (slice == null || slice.isLikelyCached()) {
       return this;
     }
@@ -163,7 +163,7 @@ record PartitionFetchResult(
   }
 
   /** Converts this result to a response entry, which takes ownership of the records. */
-  Fetch.Response.PartitionData toResponse(int version, PartitionLeaderHints hints) {
+  Fetch.Response.PartitionData toResponse(int version, CurrentLeaderHintCollector hints) {
     return new Fetch.Response.PartitionData(
         target.request().partition(),
         errorCode(version),
@@ -191,7 +191,7 @@ record PartitionFetchResult(
 
   private RecordsPayload payload() {
     if (slice != null) {
-      return new LogSliceFetchPayload(slice);
+      return new ZeroCopyFetchRecords(slice);
     }
     return records != null ? records : RecordsPayload.of(Unpooled.EMPTY_BUFFER);
   }
@@ -207,7 +207,7 @@ record PartitionFetchResult(
         : error.code();
   }
 
-  private Fetch.Response.LeaderIdAndEpoch currentLeader(PartitionLeaderHints hints) {
+  private Fetch.Response.LeaderIdAndEpoch currentLeader(CurrentLeaderHintCollector hints) {
     boolean leaderChanged =
         error == ErrorCode.NOT_LEADER_OR_FOLLOWER || error == ErrorCode.FENCED_LEADER_EPOCH;
     ClusterMetadataLookup.Leader leader =

@@ -10,12 +10,12 @@ import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
 import io.castellan.server.kafka.group.consumer.DescribedConsumerGroup;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -52,8 +52,9 @@ public final class ConsumerGroupDescribeHandler
   public void handle(
       RequestContext context,
       ConsumerGroupDescribe.Request request,
-      KafkaResponder<ConsumerGroupDescribe.Response> responder) {
-    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groupIds());
+      KafkaRequestResponder<ConsumerGroupDescribe.Response> responder) {
+    KafkaRequestItemDeduplicator<String> deduplicator =
+        KafkaRequestItemDeduplicator.of(request.groupIds());
     List<String> groupIds = deduplicator.distinct();
     OrderedAsyncResultCollector<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
         new OrderedAsyncResultCollector<>(

@@ -11,7 +11,7 @@ import io.castellan.server.kafka.group.consumer.ConsumerGroup;
 import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatRequest;
 import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatResult;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -52,7 +52,7 @@ public final class ConsumerGroupHeartbeatHandler
   public void handle(
       RequestContext context,
       ConsumerGroupHeartbeat.Request request,
-      KafkaResponder<ConsumerGroupHeartbeat.Response> responder) {
+      KafkaRequestResponder<ConsumerGroupHeartbeat.Response> responder) {
     ConsumerHeartbeatResult rejection = validate(context, request);
     if (rejection != null) {
       responder.send(encode(rejection));

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.handler.group;
 
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
-import io.castellan.server.kafka.handler.GroupMemberSizeLimit;
+import io.castellan.server.kafka.handler.GroupMemberMetadataSizeLimit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -40,9 +40,9 @@ final class ConsumerHeartbeatRequestValidator {
     }
     String regex = request.subscribedTopicRegex();
     String sizeError =
-        GroupMemberSizeLimit.checkLimit(
+        GroupMemberMetadataSizeLimit.checkLimit(
             "Subscription",
-            GroupMemberSizeLimit.ofNames(request.subscribedTopicNames())
+            GroupMemberMetadataSizeLimit.ofNames(request.subscribedTopicNames())
                 + (regex == null ? 0 : regex.length()));
     if (sizeError != null) {
       return sizeError + " Consider subscribing with a regular expression.";

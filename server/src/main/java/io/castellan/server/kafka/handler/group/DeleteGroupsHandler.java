@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.DeleteGroups;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public final class DeleteGroupsHandler
   public void handle(
       RequestContext context,
       DeleteGroups.Request request,
-      KafkaResponder<DeleteGroups.Response> responder) {
+      KafkaRequestResponder<DeleteGroups.Response> responder) {
     // A duplicate group ID is deleted once and appears once in the response.
     List<String> names = request.groupsNames().stream().distinct().toList();
     if (names.isEmpty()) {
@@ -68,7 +68,7 @@ public final class DeleteGroupsHandler
       List<String> names,
       AtomicReferenceArray<ErrorCode> errors,
       AtomicInteger remaining,
-      KafkaResponder<DeleteGroups.Response> responder) {
+      KafkaRequestResponder<DeleteGroups.Response> responder) {
     errors.set(resultIndex, error);
     if (remaining.decrementAndGet() == 0) {
       List<DeleteGroups.Response.DeletableGroupResult> results = new ArrayList<>();

@@ -10,10 +10,10 @@ import io.castellan.server.kafka.group.classic.ClassicGroupState;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -41,8 +41,9 @@ public final class DescribeGroupsHandler
   public void handle(
       RequestContext context,
       DescribeGroups.Request request,
-      KafkaResponder<DescribeGroups.Response> responder) {
-    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groups());
+      KafkaRequestResponder<DescribeGroups.Response> responder) {
+    KafkaRequestItemDeduplicator<String> deduplicator =
+        KafkaRequestItemDeduplicator.of(request.groups());
     List<String> ids = deduplicator.distinct();
     int count = ids.size();
     boolean reportsNotFound = context.version() >= NOT_FOUND_SINCE;

@@ -11,7 +11,7 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
@@ -56,7 +56,7 @@ public final class FindCoordinatorHandler
   public void handle(
       RequestContext context,
       FindCoordinator.Request request,
-      KafkaResponder<FindCoordinator.Response> responder) {
+      KafkaRequestResponder<FindCoordinator.Response> responder) {
     Set<String> missingTopics = new HashSet<>();
     if (context.version() >= FIRST_WITH_SEVERAL_KEYS) {
       List<Coordinator> coordinators = new ArrayList<>(request.coordinatorKeys().size());

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.Heartbeat;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 
@@ -25,7 +25,7 @@ public final class HeartbeatHandler
   public void handle(
       RequestContext context,
       Heartbeat.Request request,
-      KafkaResponder<Heartbeat.Response> responder) {
+      KafkaRequestResponder<Heartbeat.Response> responder) {
     if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
       send(responder, ErrorCode.GROUP_AUTHORIZATION_FAILED);
       return;
@@ -54,7 +54,7 @@ public final class HeartbeatHandler
     return rejection == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS ? ErrorCode.NONE : rejection;
   }
 
-  private static void send(KafkaResponder<Heartbeat.Response> responder, ErrorCode error) {
+  private static void send(KafkaRequestResponder<Heartbeat.Response> responder, ErrorCode error) {
     responder.send(new Heartbeat.Response(0, error.code()));
   }
 }

@@ -9,7 +9,7 @@ import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ public final class JoinGroupHandler
   public void handle(
       RequestContext context,
       JoinGroup.Request request,
-      KafkaResponder<JoinGroup.Response> responder) {
+      KafkaRequestResponder<JoinGroup.Response> responder) {
     short version = context.version();
     if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
       ClassicJoinGroupResult denied =

@@ -6,7 +6,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ public final class LeaveGroupHandler
   public void handle(
       RequestContext context,
       LeaveGroup.Request request,
-      KafkaResponder<LeaveGroup.Response> responder) {
+      KafkaRequestResponder<LeaveGroup.Response> responder) {
     if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
       responder.send(
           new LeaveGroup.Response(0, ErrorCode.GROUP_AUTHORIZATION_FAILED.code(), List.of()));

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.ConsumerOffsetZnode;
@@ -45,7 +45,7 @@ final class LegacyZkOffsetsHandler {
   void commit(
       RequestContext context,
       OffsetCommit.Request request,
-      KafkaResponder<OffsetCommit.Response> responder) {
+      KafkaRequestResponder<OffsetCommit.Response> responder) {
     if (rejectIfTooMany(
         request.topics().stream().mapToInt(topic -> topic.partitions().size()).sum(), responder)) {
       return;
@@ -89,7 +89,7 @@ final class LegacyZkOffsetsHandler {
    * Rejects the request if it has too many partitions, since each costs one ZooKeeper operation.
    * Returns whether it was rejected.
    */
-  private static boolean rejectIfTooMany(int partitions, KafkaResponder<?> responder) {
+  private static boolean rejectIfTooMany(int partitions, KafkaRequestResponder<?> responder) {
     String limitViolation = KafkaRequestResourceLimits.get().checkChanges(partitions);
     if (limitViolation != null) {
       responder.reject(limitViolation);
@@ -125,7 +125,7 @@ final class LegacyZkOffsetsHandler {
   void fetch(
       RequestContext context,
       OffsetFetch.Request request,
-      KafkaResponder<OffsetFetch.Response> responder) {
+      KafkaRequestResponder<OffsetFetch.Response> responder) {
     ClusterImage image = cluster.get();
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
     Countdown pending =

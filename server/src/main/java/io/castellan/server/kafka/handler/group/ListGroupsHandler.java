@@ -5,7 +5,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.ResourceType;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class ListGroupsHandler
   public void handle(
       RequestContext context,
       ListGroups.Request request,
-      KafkaResponder<ListGroups.Response> responder) {
+      KafkaRequestResponder<ListGroups.Response> responder) {
     // The group coordinator shards are visited one at a time, so the result list is never accessed
     // concurrently, although each shard runs on its own lane.
     boolean canDescribeCluster =

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.handler.TopicNameOrId;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.lane.Clock;
@@ -62,7 +62,7 @@ public final class OffsetCommitHandler
   public void handle(
       RequestContext context,
       OffsetCommit.Request request,
-      KafkaResponder<OffsetCommit.Response> responder) {
+      KafkaRequestResponder<OffsetCommit.Response> responder) {
     if (context.version() == 0) {
       zkOffsets.commit(context, request, responder);
       return;

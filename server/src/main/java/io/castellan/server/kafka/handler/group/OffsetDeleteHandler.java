@@ -8,7 +8,7 @@ import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.OffsetDeleteResult;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public final class OffsetDeleteHandler
   public void handle(
       RequestContext context,
       OffsetDelete.Request request,
-      KafkaResponder<OffsetDelete.Response> responder) {
+      KafkaRequestResponder<OffsetDelete.Response> responder) {
     if (!context.authorizeGroup(KafkaAclOperation.DELETE, request.groupId())) {
       short denied = ErrorCode.GROUP_AUTHORIZATION_FAILED.code();
       responder.send(new OffsetDelete.Response(denied, 0, List.of()));

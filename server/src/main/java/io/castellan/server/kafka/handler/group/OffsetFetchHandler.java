@@ -8,7 +8,7 @@ import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -58,7 +58,7 @@ public final class OffsetFetchHandler
   public void handle(
       RequestContext context,
       OffsetFetch.Request request,
-      KafkaResponder<OffsetFetch.Response> responder) {
+      KafkaRequestResponder<OffsetFetch.Response> responder) {
     if (context.version() == 0) {
       zkOffsets.fetch(context, request, responder);
       return;
@@ -118,7 +118,7 @@ public final class OffsetFetchHandler
   private void fetchGroups(
       RequestContext context,
       OffsetFetch.Request request,
-      KafkaResponder<OffsetFetch.Response> responder) {
+      KafkaRequestResponder<OffsetFetch.Response> responder) {
     List<OffsetFetch.Request.Group> requestedGroups = request.groups();
     int count = requestedGroups.size();
     if (count == 0) {
@@ -204,7 +204,7 @@ public final class OffsetFetchHandler
       int resultIndex,
       AtomicReferenceArray<OffsetFetch.Response.Group> results,
       AtomicInteger remaining,
-      KafkaResponder<OffsetFetch.Response> responder) {
+      KafkaRequestResponder<OffsetFetch.Response> responder) {
     results.set(resultIndex, group);
     if (remaining.decrementAndGet() == 0) {
       List<OffsetFetch.Response.Group> all = new ArrayList<>();

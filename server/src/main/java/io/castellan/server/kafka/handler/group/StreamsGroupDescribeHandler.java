@@ -9,10 +9,10 @@ import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.streams.DescribedStreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -37,8 +37,9 @@ public final class StreamsGroupDescribeHandler
   public void handle(
       RequestContext context,
       StreamsGroupDescribe.Request request,
-      KafkaResponder<StreamsGroupDescribe.Response> responder) {
-    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groupIds());
+      KafkaRequestResponder<StreamsGroupDescribe.Response> responder) {
+    KafkaRequestItemDeduplicator<String> deduplicator =
+        KafkaRequestItemDeduplicator.of(request.groupIds());
     List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<DescribedGroup> outcomes =
         new OrderedAsyncResultCollector<>(

@@ -14,7 +14,7 @@ import io.castellan.server.kafka.group.streams.StreamsGroupException;
 import io.castellan.server.kafka.group.streams.StreamsHeartbeatRequest;
 import io.castellan.server.kafka.group.streams.StreamsHeartbeatResult;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public final class StreamsGroupHeartbeatHandler
   public void handle(
       RequestContext context,
       StreamsGroupHeartbeat.Request request,
-      KafkaResponder<StreamsGroupHeartbeat.Response> responder) {
+      KafkaRequestResponder<StreamsGroupHeartbeat.Response> responder) {
     try {
       StreamsHeartbeatRequestValidator.check(context, request);
     } catch (StreamsGroupException e) {
@@ -86,7 +86,7 @@ public final class StreamsGroupHeartbeatHandler
   private void finish(
       RequestContext context,
       StreamsHeartbeatResult outcome,
-      KafkaResponder<StreamsGroupHeartbeat.Response> responder) {
+      KafkaRequestResponder<StreamsGroupHeartbeat.Response> responder) {
     if (outcome.topicsToCreate().isEmpty()) {
       responder.send(outcome.response());
       return;

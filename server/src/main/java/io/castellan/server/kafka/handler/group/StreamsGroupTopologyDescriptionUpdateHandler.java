@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.group;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupTopologyDescriptionUpdate;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 
@@ -23,7 +23,7 @@ public final class StreamsGroupTopologyDescriptionUpdateHandler
   public void handle(
       RequestContext context,
       StreamsGroupTopologyDescriptionUpdate.Request request,
-      KafkaResponder<StreamsGroupTopologyDescriptionUpdate.Response> responder) {
+      KafkaRequestResponder<StreamsGroupTopologyDescriptionUpdate.Response> responder) {
     responder.send(
         context.authorizeGroup(KafkaAclOperation.READ, request.groupId())
             ? new StreamsGroupTopologyDescriptionUpdate.Response(

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.group.streams.StreamsGroupException;
-import io.castellan.server.kafka.handler.GroupMemberSizeLimit;
+import io.castellan.server.kafka.handler.GroupMemberMetadataSizeLimit;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.Collection;
@@ -51,8 +51,8 @@ final class StreamsHeartbeatRequestValidator {
    */
   static void checkSize(Request request) throws StreamsGroupException {
     String tagsError =
-        GroupMemberSizeLimit.checkLimit(
-            "ClientTags", GroupMemberSizeLimit.ofPairs(request.clientTags()));
+        GroupMemberMetadataSizeLimit.checkLimit(
+            "ClientTags", GroupMemberMetadataSizeLimit.ofPairs(request.clientTags()));
     if (tagsError != null) {
       throw new StreamsGroupException(ErrorCode.INVALID_REQUEST, tagsError);
     }
@@ -60,8 +60,8 @@ final class StreamsHeartbeatRequestValidator {
     String topologyError =
         topology == null
             ? null
-            : GroupMemberSizeLimit.checkLimit(
-                "Topology", GroupMemberSizeLimit.ofTopology(topology.subtopologies()));
+            : GroupMemberMetadataSizeLimit.checkLimit(
+                "Topology", GroupMemberMetadataSizeLimit.ofTopology(topology.subtopologies()));
     if (topologyError != null) {
       throw new StreamsGroupException(ErrorCode.STREAMS_INVALID_TOPOLOGY, topologyError);
     }

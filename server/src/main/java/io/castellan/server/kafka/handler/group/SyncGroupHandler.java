@@ -9,7 +9,7 @@ import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.HashMap;
@@ -34,7 +34,7 @@ public final class SyncGroupHandler
   public void handle(
       RequestContext context,
       SyncGroup.Request request,
-      KafkaResponder<SyncGroup.Response> responder) {
+      KafkaRequestResponder<SyncGroup.Response> responder) {
     if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
       responder.send(encode(ClassicSyncGroupResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED)));
       return;

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.network.ClientSoftwareNameAndVersion;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ public final class ApiVersionsHandler
   public void handle(
       RequestContext context,
       ApiVersions.Request request,
-      KafkaResponder<ApiVersions.Response> responder) {
+      KafkaRequestResponder<ApiVersions.Response> responder) {
     if (context.version() >= 3
         && !(isValidSoftwareField(request.clientSoftwareName())
             && isValidSoftwareField(request.clientSoftwareVersion()))) {

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ public final class DescribeClusterHandler
   public void handle(
       RequestContext context,
       DescribeCluster.Request request,
-      KafkaResponder<DescribeCluster.Response> responder) {
+      KafkaRequestResponder<DescribeCluster.Response> responder) {
     if (request.endpointType() == CONTROLLERS) {
       responder.send(
           errorResponse(

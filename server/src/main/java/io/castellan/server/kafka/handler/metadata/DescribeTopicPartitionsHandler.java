@@ -10,7 +10,7 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -43,7 +43,8 @@ public final class DescribeTopicPartitionsHandler implements KafkaApiHandler<Req
   }
 
   @Override
-  public void handle(RequestContext context, Request request, KafkaResponder<Response> responder) {
+  public void handle(
+      RequestContext context, Request request, KafkaRequestResponder<Response> responder) {
     Request.Cursor cursor = request.cursor();
     if (cursor != null && !isValidCursor(request.topics(), cursor)) {
       responder.send(

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -59,7 +59,7 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
   public void handle(
       RequestContext context,
       Metadata.Request request,
-      KafkaResponder<Metadata.Response> responder) {
+      KafkaRequestResponder<Metadata.Response> responder) {
     ClusterImage current = image.get();
     responder.send(
         new Metadata.Response(

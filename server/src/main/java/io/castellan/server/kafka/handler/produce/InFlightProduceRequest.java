@@ -9,10 +9,10 @@ import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
-import io.castellan.server.kafka.handler.PartitionLeaderHints;
+import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.log.LogAppendResult;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -50,7 +50,7 @@ final class InFlightProduceRequest {
   private final ProduceAppender appender;
   private final RequestContext context;
   private final Produce.Request request;
-  private final KafkaResponder<Produce.Response> responder;
+  private final KafkaRequestResponder<Produce.Response> responder;
   private final @Nullable String[] topicNames;
   private final LogAppendResult[][] results;
   private final AtomicInteger pending;
@@ -103,7 +103,7 @@ final class InFlightProduceRequest {
       BrokerTopicStats topicStats,
       RequestContext context,
       Produce.Request request,
-      KafkaResponder<Produce.Response> responder) {
+      KafkaRequestResponder<Produce.Response> responder) {
     this.partitions = partitions;
     this.appender = appender;
     this.topicStats = topicStats;
@@ -295,8 +295,8 @@ final class InFlightProduceRequest {
   }
 
   private Produce.Response response() {
-    PartitionLeaderHints hints =
-        new PartitionLeaderHints(partitions, context.listenerName(), context.version() >= 10);
+    CurrentLeaderHintCollector hints =
+        new CurrentLeaderHintCollector(partitions, context.listenerName(), context.version() >= 10);
     List<Produce.Response.TopicProduceResponse> topics = new ArrayList<>(results.length);
     for (int t = 0; t < results.length; t++) {
       Produce.Request.TopicProduceData topic = request.topicData().get(t);
@@ -315,7 +315,10 @@ final class InFlightProduceRequest {
   }
 
   private Produce.Response.PartitionProduceResponse toPartitionResponse(
-      @Nullable String topic, int partition, LogAppendResult result, PartitionLeaderHints hints) {
+      @Nullable String topic,
+      int partition,
+      LogAppendResult result,
+      CurrentLeaderHintCollector hints) {
     Produce.Response.LeaderIdAndEpoch leader = NO_LEADER;
     if (topic != null && result.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER) {
       ClusterMetadataLookup.Leader hint = hints.leader(topic, partition);

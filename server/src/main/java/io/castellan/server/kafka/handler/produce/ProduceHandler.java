@@ -6,7 +6,7 @@ import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 
@@ -57,7 +57,9 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
 
   @Override
   public void handle(
-      RequestContext context, Produce.Request request, KafkaResponder<Produce.Response> responder) {
+      RequestContext context,
+      Produce.Request request,
+      KafkaRequestResponder<Produce.Response> responder) {
     if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
       onTopicWithoutId.run();
       // Close the connection instead of returning an error. The error could identify the topic only

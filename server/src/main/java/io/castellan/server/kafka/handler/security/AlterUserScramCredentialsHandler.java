@@ -14,7 +14,7 @@ import io.castellan.server.kafka.handler.config.EntityConfigUpdater;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
@@ -51,7 +51,7 @@ public final class AlterUserScramCredentialsHandler
   public void handle(
       RequestContext context,
       AlterUserScramCredentials.Request request,
-      KafkaResponder<AlterUserScramCredentials.Response> responder) {
+      KafkaRequestResponder<AlterUserScramCredentials.Response> responder) {
     Map<String, AlterUserScramCredentials.Request> byUser = byUser(request);
     List<String> users = new ArrayList<>(byUser.keySet());
     KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(users.size());

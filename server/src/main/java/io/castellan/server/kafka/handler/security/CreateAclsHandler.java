@@ -9,7 +9,7 @@ import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -45,7 +45,7 @@ public final class CreateAclsHandler
   public void handle(
       RequestContext context,
       CreateAcls.Request request,
-      KafkaResponder<CreateAcls.Response> responder) {
+      KafkaRequestResponder<CreateAcls.Response> responder) {
     List<AclCreation> creations = request.creations();
     OrderedAsyncResultCollector<AclCreationResult> outcomes =
         new OrderedAsyncResultCollector<>(

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateDelegationToken;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -30,7 +30,7 @@ public final class CreateDelegationTokenHandler
   public void handle(
       RequestContext context,
       CreateDelegationToken.Request request,
-      KafkaResponder<CreateDelegationToken.Response> responder) {
+      KafkaRequestResponder<CreateDelegationToken.Response> responder) {
     Principal requester = context.principal();
     Principal reportedRequester = DelegationTokenService.requesterForResponse(requester, context);
     String type = request.ownerPrincipalType();

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.DelegationToken;
-import io.castellan.server.kafka.security.DelegationTokenHmacs;
+import io.castellan.server.kafka.security.DelegationTokenHmacGenerator;
 import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
 import io.castellan.server.lane.Clock;
 import java.util.Collection;
@@ -24,7 +24,7 @@ public final class DelegationTokenService {
   private static final Principal NO_REQUESTER = new Principal("", "");
 
   private final DelegationTokenSettings settings;
-  private final @Nullable DelegationTokenHmacs hmacs;
+  private final @Nullable DelegationTokenHmacGenerator hmacs;
   private final ZkDelegationTokenStore store;
   private final MetadataCache metadataCache;
   private final Clock clock;
@@ -36,7 +36,7 @@ public final class DelegationTokenService {
    */
   public DelegationTokenService(
       DelegationTokenSettings settings,
-      @Nullable DelegationTokenHmacs hmacs,
+      @Nullable DelegationTokenHmacGenerator hmacs,
       MetadataCache metadataCache,
       ZkStores zkStores,
       Clock clock) {

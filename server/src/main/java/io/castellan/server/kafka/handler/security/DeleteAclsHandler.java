@@ -10,7 +10,7 @@ import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
 import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.AclFilter;
 import io.castellan.server.kafka.security.KafkaAclEntry;
@@ -47,7 +47,7 @@ public final class DeleteAclsHandler
   public void handle(
       RequestContext context,
       DeleteAcls.Request request,
-      KafkaResponder<DeleteAcls.Response> responder) {
+      KafkaRequestResponder<DeleteAcls.Response> responder) {
     List<Filter> filters = request.filters();
     OrderedAsyncResultCollector<FilterResult> outcomes =
         new OrderedAsyncResultCollector<>(

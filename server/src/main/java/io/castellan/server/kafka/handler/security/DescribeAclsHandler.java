@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.kafka.protocol.message.DescribeAcls.Response.AclDescription;
 import io.castellan.kafka.protocol.message.DescribeAcls.Response.Resource;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.AclFilter;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -31,7 +31,7 @@ public final class DescribeAclsHandler
   public void handle(
       RequestContext context,
       DescribeAcls.Request request,
-      KafkaResponder<DescribeAcls.Response> responder) {
+      KafkaRequestResponder<DescribeAcls.Response> responder) {
     AclFilter filter =
         new AclFilter(
             request.resourceTypeFilter(),

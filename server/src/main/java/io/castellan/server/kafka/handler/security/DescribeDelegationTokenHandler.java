@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.message.DescribeDelegationToken.Response.Desc
 import io.castellan.kafka.protocol.message.DescribeDelegationToken.Response.DescribedDelegationTokenRenewer;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -35,7 +35,7 @@ public final class DescribeDelegationTokenHandler
   public void handle(
       RequestContext context,
       DescribeDelegationToken.Request request,
-      KafkaResponder<DescribeDelegationToken.Response> responder) {
+      KafkaRequestResponder<DescribeDelegationToken.Response> responder) {
     ErrorCode accessError = tokenService.checkAccess(context, false);
     Predicate<DelegationToken> ownerFilter = ownerFilter(request.owners());
     List<DescribedDelegationToken> found =

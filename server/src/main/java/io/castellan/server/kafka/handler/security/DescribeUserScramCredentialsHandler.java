@@ -9,7 +9,7 @@ import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public final class DescribeUserScramCredentialsHandler
   public void handle(
       RequestContext context,
       DescribeUserScramCredentials.Request request,
-      KafkaResponder<DescribeUserScramCredentials.Response> responder) {
+      KafkaRequestResponder<DescribeUserScramCredentials.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.DESCRIBE)) {
       responder.send(
           new DescribeUserScramCredentials.Response(

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.security;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ExpireDelegationToken;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 
 /**
@@ -22,7 +22,7 @@ public final class ExpireDelegationTokenHandler
   public void handle(
       RequestContext context,
       ExpireDelegationToken.Request request,
-      KafkaResponder<ExpireDelegationToken.Response> responder) {
+      KafkaRequestResponder<ExpireDelegationToken.Response> responder) {
     ErrorCode accessError = tokenService.checkAccess(context, true);
     if (accessError != ErrorCode.NONE) {
       responder.send(new ExpireDelegationToken.Response(accessError.code(), -1, 0));

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.security;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.RenewDelegationToken;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 
 /** Handles RenewDelegationToken: extends a token's expiry time. Versions 0 to 2. */
@@ -19,7 +19,7 @@ public final class RenewDelegationTokenHandler
   public void handle(
       RequestContext context,
       RenewDelegationToken.Request request,
-      KafkaResponder<RenewDelegationToken.Response> responder) {
+      KafkaRequestResponder<RenewDelegationToken.Response> responder) {
     ErrorCode accessError = tokenService.checkAccess(context, true);
     if (accessError != ErrorCode.NONE) {
       responder.send(new RenewDelegationToken.Response(accessError.code(), -1, 0));

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaConnectionAuthenticator;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
@@ -28,7 +28,7 @@ public final class SaslAuthenticateHandler
   public void handle(
       RequestContext context,
       SaslAuthenticate.Request request,
-      KafkaResponder<SaslAuthenticate.Response> responder) {
+      KafkaRequestResponder<SaslAuthenticate.Response> responder) {
     KafkaConnectionAuthenticator authenticator = context.authenticator();
     if (!authenticator.expectsSaslAuthenticate()) {
       responder.send(

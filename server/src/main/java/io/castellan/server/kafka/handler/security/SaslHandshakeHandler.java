@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaConnectionAuthenticator;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +25,7 @@ public final class SaslHandshakeHandler
   public void handle(
       RequestContext context,
       SaslHandshake.Request request,
-      KafkaResponder<SaslHandshake.Response> responder) {
+      KafkaRequestResponder<SaslHandshake.Response> responder) {
     KafkaConnectionAuthenticator authenticator = context.authenticator();
     if (!authenticator.canHandshake()) {
       responder.send(response(ErrorCode.ILLEGAL_SASL_STATE, authenticator));

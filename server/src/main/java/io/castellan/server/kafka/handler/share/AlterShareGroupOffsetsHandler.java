@@ -9,7 +9,7 @@ import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -60,7 +60,7 @@ public final class AlterShareGroupOffsetsHandler
   public void handle(
       RequestContext context,
       AlterShareGroupOffsets.Request request,
-      KafkaResponder<AlterShareGroupOffsets.Response> responder) {
+      KafkaRequestResponder<AlterShareGroupOffsets.Response> responder) {
     String groupId = request.groupId();
     if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
       responder.send(errorResponse(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
@@ -90,7 +90,7 @@ public final class AlterShareGroupOffsetsHandler
       RequestContext context,
       AlterShareGroupOffsets.Request request,
       int stateEpoch,
-      KafkaResponder<AlterShareGroupOffsets.Response> responder) {
+      KafkaRequestResponder<AlterShareGroupOffsets.Response> responder) {
     List<AlterShareGroupOffsets.Request.Topic> topics = request.topics();
     OrderedAsyncResultCollector<AlterShareGroupOffsets.Response.Topic> outcomes =
         new OrderedAsyncResultCollector<>(

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.share;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
@@ -38,11 +38,11 @@ final class DelayedShareFetch {
   private static final ClientQuotaType QUOTA_KEY = ClientQuotaType.CONSUMER_BYTE_RATE;
 
   private final SharePartitionManager sharePartitionManager;
-  private final ShareConsumerRequestContext member;
+  private final ShareFetchAndAcknowledgeContext member;
   private final RequestContext context;
   private final ShareFetch.Request request;
   private final List<SharePartitionKey> sessionPartitions;
-  private final KafkaResponder<ShareFetch.Response> responder;
+  private final KafkaRequestResponder<ShareFetch.Response> responder;
   private final ShareFetchResponseBuilder responseBuilder;
   private final boolean committedOnly;
   private final long deadlineNanos;
@@ -64,10 +64,10 @@ final class DelayedShareFetch {
    * @param brokerMaxBytes caps the response size, as do the request and the client's quota
    */
   DelayedShareFetch(
-      ShareConsumerRequestContext member,
+      ShareFetchAndAcknowledgeContext member,
       ShareFetch.Request request,
       List<SharePartitionKey> sessionPartitions,
-      KafkaResponder<ShareFetch.Response> responder,
+      KafkaRequestResponder<ShareFetch.Response> responder,
       int brokerMaxBytes,
       BrokerTopicStats topicStats) {
     this.sharePartitionManager = member.sharePartitionManager();
@@ -183,7 +183,7 @@ final class DelayedShareFetch {
         break;
       }
       SharePartitionKey key = sessionPartitions.get((first + i) % sessionPartitions.size());
-      ShareConsumerRequestContext.ResolvedPartition resolved = member.resolve(key);
+      ShareFetchAndAcknowledgeContext.ResolvedPartition resolved = member.resolve(key);
       HostedPartitionHandle partition = resolved.partition();
       if (partition == null) {
         responseBuilder.add(

@@ -9,7 +9,7 @@ import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -57,7 +57,7 @@ public final class DeleteShareGroupOffsetsHandler
   public void handle(
       RequestContext context,
       DeleteShareGroupOffsets.Request request,
-      KafkaResponder<DeleteShareGroupOffsets.Response> responder) {
+      KafkaRequestResponder<DeleteShareGroupOffsets.Response> responder) {
     String groupId = request.groupId();
     if (!context.authorizeGroup(KafkaAclOperation.DELETE, groupId)) {
       responder.send(errorResponse(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
@@ -96,7 +96,7 @@ public final class DeleteShareGroupOffsetsHandler
       DeleteShareGroupOffsets.Request request,
       Map<String, Uuid> ids,
       Map<Uuid, Set<Integer>> initialized,
-      KafkaResponder<DeleteShareGroupOffsets.Response> responder) {
+      KafkaRequestResponder<DeleteShareGroupOffsets.Response> responder) {
     List<SharePartitionKey> keys = new ArrayList<>();
     for (Uuid topicId : ids.values()) {
       initialized

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -38,7 +38,7 @@ public final class DeleteShareGroupStateHandler
   public void handle(
       RequestContext context,
       DeleteShareGroupState.Request request,
-      KafkaResponder<DeleteShareGroupState.Response> responder) {
+      KafkaRequestResponder<DeleteShareGroupState.Response> responder) {
     DISPATCHER.dispatch(
         context,
         request.groupId(),

@@ -6,12 +6,12 @@ import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -68,9 +68,9 @@ public final class DescribeShareGroupOffsetsHandler
   public void handle(
       RequestContext context,
       DescribeShareGroupOffsets.Request request,
-      KafkaResponder<DescribeShareGroupOffsets.Response> responder) {
-    RequestEntryDeduplicator<DescribeShareGroupOffsets.Request.Group> deduplicator =
-        RequestEntryDeduplicator.of(
+      KafkaRequestResponder<DescribeShareGroupOffsets.Response> responder) {
+    KafkaRequestItemDeduplicator<DescribeShareGroupOffsets.Request.Group> deduplicator =
+        KafkaRequestItemDeduplicator.of(
             request.groups(), group -> group.topics() == null ? group.groupId() : null);
     List<DescribeShareGroupOffsets.Request.Group> requested = deduplicator.distinct();
     OrderedAsyncResultCollector<DescribeShareGroupOffsets.Response.Group> outcomes =

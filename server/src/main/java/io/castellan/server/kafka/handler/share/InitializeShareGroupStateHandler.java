@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.InitializeShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -39,7 +39,7 @@ public final class InitializeShareGroupStateHandler
   public void handle(
       RequestContext context,
       InitializeShareGroupState.Request request,
-      KafkaResponder<InitializeShareGroupState.Response> responder) {
+      KafkaRequestResponder<InitializeShareGroupState.Response> responder) {
     DISPATCHER.dispatch(
         context,
         request.groupId(),

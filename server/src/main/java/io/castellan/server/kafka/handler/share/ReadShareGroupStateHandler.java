@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
@@ -40,7 +40,7 @@ public final class ReadShareGroupStateHandler
   public void handle(
       RequestContext context,
       ReadShareGroupState.Request request,
-      KafkaResponder<ReadShareGroupState.Response> responder) {
+      KafkaRequestResponder<ReadShareGroupState.Response> responder) {
     DISPATCHER.dispatch(
         context,
         request.groupId(),

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
@@ -41,7 +41,7 @@ public final class ReadShareGroupStateSummaryHandler
   public void handle(
       RequestContext context,
       ReadShareGroupStateSummary.Request request,
-      KafkaResponder<ReadShareGroupStateSummary.Response> responder) {
+      KafkaRequestResponder<ReadShareGroupStateSummary.Response> responder) {
     DISPATCHER.dispatch(
         context,
         request.groupId(),

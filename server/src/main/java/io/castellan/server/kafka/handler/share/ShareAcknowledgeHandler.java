@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareAcknowledge;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
-import io.castellan.server.kafka.handler.PartitionLeaderHints;
+import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -55,7 +55,7 @@ public final class ShareAcknowledgeHandler
   public void handle(
       RequestContext context,
       ShareAcknowledge.Request request,
-      KafkaResponder<ShareAcknowledge.Response> responder) {
+      KafkaRequestResponder<ShareAcknowledge.Response> responder) {
     String groupId = request.groupId();
     String memberId = request.memberId();
     int epoch = request.shareSessionEpoch();
@@ -79,8 +79,8 @@ public final class ShareAcknowledgeHandler
       responder.send(errorResponse(error));
       return;
     }
-    ShareConsumerRequestContext member =
-        new ShareConsumerRequestContext(
+    ShareFetchAndAcknowledgeContext member =
+        new ShareFetchAndAcknowledgeContext(
             partitions, sharePartitionManager, sessions, context, groupId, memberId);
     member.acknowledge(
         decode(groupId, request),
@@ -112,8 +112,8 @@ public final class ShareAcknowledgeHandler
   }
 
   private ShareAcknowledge.Response response(
-      ShareConsumerRequestContext member, Map<SharePartitionKey, ErrorCode> outcomes) {
-    PartitionLeaderHints hints = member.newLeaderHints();
+      ShareFetchAndAcknowledgeContext member, Map<SharePartitionKey, ErrorCode> outcomes) {
+    CurrentLeaderHintCollector hints = member.newLeaderHints();
     Map<Uuid, List<ShareAcknowledge.Response.PartitionData>> topics = new LinkedHashMap<>();
     outcomes.forEach(
         (key, error) -> {
@@ -144,7 +144,7 @@ public final class ShareAcknowledgeHandler
   }
 
   private ClusterMetadataLookup.@org.jspecify.annotations.Nullable Leader leader(
-      PartitionLeaderHints hints, SharePartitionKey key, ErrorCode error) {
+      CurrentLeaderHintCollector hints, SharePartitionKey key, ErrorCode error) {
     String topic =
         error == ErrorCode.NOT_LEADER_OR_FOLLOWER
             ? partitions.topicName(true, "", key.topicId())

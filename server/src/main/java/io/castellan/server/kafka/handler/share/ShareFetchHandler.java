@@ -6,7 +6,7 @@ import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -66,7 +66,7 @@ public final class ShareFetchHandler
   public void handle(
       RequestContext context,
       ShareFetch.Request request,
-      KafkaResponder<ShareFetch.Response> responder) {
+      KafkaRequestResponder<ShareFetch.Response> responder) {
     String groupId = request.groupId();
     String memberId = request.memberId();
     if (groupId == null || memberId == null || (request.isRenewAck() && wantsRecords(request))) {
@@ -77,8 +77,8 @@ public final class ShareFetchHandler
       responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
-    ShareConsumerRequestContext member =
-        new ShareConsumerRequestContext(
+    ShareFetchAndAcknowledgeContext member =
+        new ShareFetchAndAcknowledgeContext(
             partitions, sharePartitionManager, sessions, context, groupId, memberId);
     Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements = new LinkedHashMap<>();
     ShareSessionCache.SessionResult sessionResult =
@@ -132,7 +132,7 @@ public final class ShareFetchHandler
   }
 
   private ShareSessionCache.SessionResult openOrUpdateSession(
-      ShareConsumerRequestContext member,
+      ShareFetchAndAcknowledgeContext member,
       ShareFetch.Request request,
       Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements) {
     List<SharePartitionKey> requestedKeys = new ArrayList<>();

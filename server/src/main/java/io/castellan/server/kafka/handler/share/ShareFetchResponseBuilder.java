@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
-import io.castellan.server.kafka.handler.PartitionLeaderHints;
-import io.castellan.server.kafka.handler.fetch.LogSliceFetchPayload;
+import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
+import io.castellan.server.kafka.handler.fetch.ZeroCopyFetchRecords;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.runtime.SharePartitionFetchResult;
@@ -28,7 +28,7 @@ final class ShareFetchResponseBuilder {
 
   private record PartitionResult(@Nullable String topic, SharePartitionFetchResult fetchResult) {}
 
-  private final PartitionLeaderHints hints;
+  private final CurrentLeaderHintCollector hints;
   private final int lockMs;
   private final Map<SharePartitionKey, PartitionResult> results = new LinkedHashMap<>();
   private Map<SharePartitionKey, ErrorCode> acknowledgeResults = Map.of();
@@ -36,7 +36,7 @@ final class ShareFetchResponseBuilder {
   private long records;
   private long bytes;
 
-  ShareFetchResponseBuilder(PartitionLeaderHints hints, int lockMs) {
+  ShareFetchResponseBuilder(CurrentLeaderHintCollector hints, int lockMs) {
     this.hints = hints;
     this.lockMs = lockMs;
   }
@@ -128,7 +128,7 @@ final class ShareFetchResponseBuilder {
         leader == null
             ? NO_LEADER
             : new ShareFetch.Response.LeaderIdAndEpoch(leader.id(), leader.leaderEpoch()),
-        slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new LogSliceFetchPayload(slice),
+        slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new ZeroCopyFetchRecords(slice),
         fetchResult.acquired().stream()
             .map(
                 records ->

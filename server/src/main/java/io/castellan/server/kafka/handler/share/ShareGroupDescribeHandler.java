@@ -6,12 +6,12 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.share.DescribedShareGroup;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -40,8 +40,9 @@ public final class ShareGroupDescribeHandler
   public void handle(
       RequestContext context,
       ShareGroupDescribe.Request request,
-      KafkaResponder<ShareGroupDescribe.Response> responder) {
-    RequestEntryDeduplicator<String> deduplicator = RequestEntryDeduplicator.of(request.groupIds());
+      KafkaRequestResponder<ShareGroupDescribe.Response> responder) {
+    KafkaRequestItemDeduplicator<String> deduplicator =
+        KafkaRequestItemDeduplicator.of(request.groupIds());
     List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<ShareGroupDescribe.Response.DescribedGroup> outcomes =
         new OrderedAsyncResultCollector<>(

@@ -8,9 +8,9 @@ import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.group.share.ShareHeartbeatRequest;
 import io.castellan.server.kafka.group.share.ShareHeartbeatResult;
-import io.castellan.server.kafka.handler.GroupMemberSizeLimit;
+import io.castellan.server.kafka.handler.GroupMemberMetadataSizeLimit;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public final class ShareGroupHeartbeatHandler
   public void handle(
       RequestContext context,
       ShareGroupHeartbeat.Request request,
-      KafkaResponder<ShareGroupHeartbeat.Response> responder) {
+      KafkaRequestResponder<ShareGroupHeartbeat.Response> responder) {
     ShareHeartbeatResult rejection = authorizeAndValidate(context, request);
     if (rejection != null) {
       responder.send(encode(rejection));
@@ -111,7 +111,8 @@ public final class ShareGroupHeartbeatHandler
     List<String> topics = request.subscribedTopicNames();
     return request.memberEpoch() == 0 && (topics == null || topics.isEmpty())
         ? "SubscribedTopicNames must be set in first request."
-        : GroupMemberSizeLimit.checkLimit("Subscription", GroupMemberSizeLimit.ofNames(topics));
+        : GroupMemberMetadataSizeLimit.checkLimit(
+            "Subscription", GroupMemberMetadataSizeLimit.ofNames(topics));
   }
 
   private static ShareGroupHeartbeat.Response encode(ShareHeartbeatResult result) {

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.handler.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -15,7 +15,7 @@ record ShareGroupRequestRouter(CoordinatorRouter<GroupCoordinatorShard> shards) 
   /** An operation on a share group. */
   interface Task {
     /** Runs the operation on the group's lane. */
-    void run(ShareGroup group, long nowMs, CoordinatorEffects out);
+    void run(ShareGroup group, long nowMs, CoordinatorRecordsAndResponses out);
   }
 
   /**

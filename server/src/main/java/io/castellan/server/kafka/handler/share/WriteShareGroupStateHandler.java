@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.partition.RecordState;
@@ -44,7 +44,7 @@ public final class WriteShareGroupStateHandler
   public void handle(
       RequestContext context,
       WriteShareGroupState.Request request,
-      KafkaResponder<WriteShareGroupState.Response> responder) {
+      KafkaRequestResponder<WriteShareGroupState.Response> responder) {
     DISPATCHER.dispatch(
         context,
         request.groupId(),

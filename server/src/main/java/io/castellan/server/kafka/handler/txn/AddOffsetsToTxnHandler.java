@@ -7,7 +7,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
@@ -44,7 +44,7 @@ public final class AddOffsetsToTxnHandler
   public void handle(
       RequestContext context,
       AddOffsetsToTxn.Request request,
-      KafkaResponder<AddOffsetsToTxn.Response> responder) {
+      KafkaRequestResponder<AddOffsetsToTxn.Response> responder) {
     if (request.transactionalId().isEmpty()) {
       send(responder, context, ErrorCode.INVALID_REQUEST);
       return;
@@ -78,7 +78,9 @@ public final class AddOffsetsToTxnHandler
   }
 
   private static void send(
-      KafkaResponder<AddOffsetsToTxn.Response> responder, RequestContext context, ErrorCode error) {
+      KafkaRequestResponder<AddOffsetsToTxn.Response> responder,
+      RequestContext context,
+      ErrorCode error) {
     responder.send(
         new AddOffsetsToTxn.Response(
             0, LegacyTransactionErrorMapper.code(error, context.version(), FENCED_SINCE)));

@@ -13,7 +13,7 @@ import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
@@ -55,7 +55,7 @@ public final class AddPartitionsToTxnHandler
   public void handle(
       RequestContext context,
       AddPartitionsToTxn.Request request,
-      KafkaResponder<AddPartitionsToTxn.Response> responder) {
+      KafkaRequestResponder<AddPartitionsToTxn.Response> responder) {
     int version = context.version();
     if (version < BATCHED_SINCE) {
       Transaction transaction =

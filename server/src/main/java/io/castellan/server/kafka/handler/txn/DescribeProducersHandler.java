@@ -5,12 +5,12 @@ import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeProducers.Response.PartitionResponse;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -37,7 +37,7 @@ public final class DescribeProducersHandler
   public void handle(
       RequestContext context,
       DescribeProducers.Request request,
-      KafkaResponder<DescribeProducers.Response> responder) {
+      KafkaRequestResponder<DescribeProducers.Response> responder) {
     List<TopicPartition> all = new ArrayList<>();
     request
         .topics()
@@ -46,7 +46,8 @@ public final class DescribeProducersHandler
                 topic
                     .partitionIndexes()
                     .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
-    RequestEntryDeduplicator<TopicPartition> deduplicator = RequestEntryDeduplicator.of(all);
+    KafkaRequestItemDeduplicator<TopicPartition> deduplicator =
+        KafkaRequestItemDeduplicator.of(all);
     OrderedAsyncResultCollector<PartitionResponse> outcomes =
         new OrderedAsyncResultCollector<>(
             deduplicator.distinct().size(),

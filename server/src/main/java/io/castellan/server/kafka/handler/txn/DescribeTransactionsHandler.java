@@ -6,10 +6,10 @@ import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TopicDa
 import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TransactionState;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.handler.KafkaRequestItemDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.handler.RequestEntryDeduplicator;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -37,9 +37,9 @@ public final class DescribeTransactionsHandler
   public void handle(
       RequestContext context,
       DescribeTransactions.Request request,
-      KafkaResponder<DescribeTransactions.Response> responder) {
-    RequestEntryDeduplicator<String> deduplicator =
-        RequestEntryDeduplicator.of(request.transactionalIds());
+      KafkaRequestResponder<DescribeTransactions.Response> responder) {
+    KafkaRequestItemDeduplicator<String> deduplicator =
+        KafkaRequestItemDeduplicator.of(request.transactionalIds());
     List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<TransactionState> outcomes =
         new OrderedAsyncResultCollector<>(

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.EndTxn;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.EndTxnParams;
@@ -40,7 +40,9 @@ public final class EndTxnHandler implements KafkaApiHandler<EndTxn.Request, EndT
 
   @Override
   public void handle(
-      RequestContext context, EndTxn.Request request, KafkaResponder<EndTxn.Response> responder) {
+      RequestContext context,
+      EndTxn.Request request,
+      KafkaRequestResponder<EndTxn.Response> responder) {
     if (request.transactionalId().isEmpty()) {
       send(responder, context, ProducerIdAndEpochResult.forError(ErrorCode.INVALID_REQUEST));
       return;
@@ -67,7 +69,7 @@ public final class EndTxnHandler implements KafkaApiHandler<EndTxn.Request, EndT
   }
 
   private static void send(
-      KafkaResponder<EndTxn.Response> responder,
+      KafkaRequestResponder<EndTxn.Response> responder,
       RequestContext context,
       ProducerIdAndEpochResult result) {
     responder.send(

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -53,7 +53,7 @@ public final class InitProducerIdHandler
   public void handle(
       RequestContext context,
       InitProducerId.Request request,
-      KafkaResponder<InitProducerId.Response> responder) {
+      KafkaRequestResponder<InitProducerId.Response> responder) {
     ErrorCode authorizationError = authorize(context, request.transactionalId());
     ErrorCode rejection =
         authorizationError == ErrorCode.NONE ? validate(request) : authorizationError;
@@ -124,7 +124,7 @@ public final class InitProducerIdHandler
   }
 
   private static void send(
-      KafkaResponder<InitProducerId.Response> responder,
+      KafkaRequestResponder<InitProducerId.Response> responder,
       RequestContext context,
       ProducerIdAndEpochResult result) {
     responder.send(

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.admin.CostLimitedRegex;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.handler.TimeSlicedRegexFilter;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.txn.core.KafkaTransactionState;
@@ -40,7 +40,7 @@ public final class ListTransactionsHandler
   public void handle(
       RequestContext context,
       ListTransactions.Request request,
-      KafkaResponder<ListTransactions.Response> responder) {
+      KafkaRequestResponder<ListTransactions.Response> responder) {
     List<String> unknownStates =
         request.stateFilters().stream()
             .filter(name -> KafkaTransactionState.ofText(name) == null)

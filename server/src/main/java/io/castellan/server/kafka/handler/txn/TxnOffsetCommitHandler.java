@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.txn;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.TxnOffsetCommit;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
@@ -16,7 +16,7 @@ import io.castellan.server.kafka.handler.group.OffsetCommitHandler;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
@@ -78,7 +78,7 @@ public final class TxnOffsetCommitHandler
   public void handle(
       RequestContext context,
       TxnOffsetCommit.Request request,
-      KafkaResponder<TxnOffsetCommit.Response> responder) {
+      KafkaRequestResponder<TxnOffsetCommit.Response> responder) {
     boolean byId = context.version() >= IDS_SINCE;
     ClusterImage image = cluster.get();
     long nowMs = clock.wallClockMs();
@@ -118,7 +118,8 @@ public final class TxnOffsetCommitHandler
                 request.generationIdOrMemberEpoch(),
                 true,
                 context.version() >= EPOCHS_SINCE),
-            new CoordinatorEffects.Producer(request.producerId(), request.producerEpoch()),
+            new CoordinatorRecordsAndResponses.Producer(
+                request.producerId(), request.producerEpoch()),
             offsets);
     Consumer<List<ErrorCode>> whenCommitted =
         committed -> responder.send(encode(request, OffsetCommitHandler.merge(errors, committed)));

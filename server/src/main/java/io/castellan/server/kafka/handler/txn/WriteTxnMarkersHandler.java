@@ -11,7 +11,7 @@ import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -45,7 +45,7 @@ public final class WriteTxnMarkersHandler
   public void handle(
       RequestContext context,
       WriteTxnMarkers.Request request,
-      KafkaResponder<WriteTxnMarkers.Response> responder) {
+      KafkaRequestResponder<WriteTxnMarkers.Response> responder) {
     int count =
         request.markers().stream()
             .flatMap(marker -> marker.topics().stream())

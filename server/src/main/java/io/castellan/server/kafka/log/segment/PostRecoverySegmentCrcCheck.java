@@ -4,8 +4,8 @@ import io.castellan.server.storage.StorageException;
 
 /**
  * A background CRC check of the batches that crash recovery skipped: those between the recovery
- * point and the offset saved in {@code MidSegmentRecoveryPointFile}. They were never fsynced, so a
- * volume that was detached or restored from a snapshot may have lost them without a reboot.
+ * point and the offset saved in {@code ActiveSegmentRecoveryCheckpoint}. They were never fsynced,
+ * so a volume that was detached or restored from a snapshot may have lost them without a reboot.
  *
  * <p>One background thread calls {@link #verifyNextChunk} until all are verified. If a reader on
  * any thread reaches an unchecked batch first, the reader verifies the batches that it is about to

@@ -107,20 +107,20 @@ public record KafkaCompatibleMBeans(
   private void addReplicas(BrokerMBeanManager beans) {
     beans.gauge(REPLICAS + "PartitionCount", () -> (int) partitions.all().count());
     beans.gauge(
-        REPLICAS + "LeaderCount", () -> countLeaders(PartitionReplicationPredicates::isLeader));
+        REPLICAS + "LeaderCount", () -> countLeaders(PartitionIsrHealthPredicates::isLeader));
     beans.gauge(REPLICAS + "OfflineReplicaCount", cluster::offlineReplicaCount);
     beans.gauge(
         REPLICAS + "ReassigningPartitions",
-        () -> countLeaders(PartitionReplicationPredicates::isReassigning));
+        () -> countLeaders(PartitionIsrHealthPredicates::isReassigning));
     beans.gauge(
         REPLICAS + "UnderReplicatedPartitions",
-        () -> countLeaders(PartitionReplicationPredicates::isUnderReplicated));
+        () -> countLeaders(PartitionIsrHealthPredicates::isUnderReplicated));
     beans.gauge(
         REPLICAS + "UnderMinIsrPartitionCount",
-        () -> countLeaders(PartitionReplicationPredicates::isUnderMinIsr));
+        () -> countLeaders(PartitionIsrHealthPredicates::isUnderMinIsr));
     beans.gauge(
         REPLICAS + "AtMinIsrPartitionCount",
-        () -> countLeaders(PartitionReplicationPredicates::isAtMinIsr));
+        () -> countLeaders(PartitionIsrHealthPredicates::isAtMinIsr));
     beans.gauge(
         REPLICAS + "PartitionsWithLateTransactionsCount", () -> lateTransactions.getAsInt());
     beans.meter(REPLICAS + "IsrShrinksPerSec", "shrinks", replication::isrShrinks);

@@ -34,10 +34,10 @@ final class PartitionMBeans {
     gauges.put(log + "LogEndOffset", handle -> handle.view().logEndOffset());
     gauges.put(
         partition + "UnderReplicated",
-        handle -> flag(handle, PartitionReplicationPredicates.isUnderReplicated(handle)));
+        handle -> flag(handle, PartitionIsrHealthPredicates.isUnderReplicated(handle)));
     gauges.put(
         partition + "UnderMinIsr",
-        handle -> flag(handle, PartitionReplicationPredicates.isUnderMinIsr(handle)));
+        handle -> flag(handle, PartitionIsrHealthPredicates.isUnderMinIsr(handle)));
     gauges.put(
         partition + "InSyncReplicasCount",
         handle -> handle.role().isLeader() ? handle.role().isr().size() : 0);

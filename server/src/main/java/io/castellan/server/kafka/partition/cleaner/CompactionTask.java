@@ -5,7 +5,7 @@ import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.SegmentFlushTask;
 import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
 import io.castellan.server.kafka.log.cleaner.LogCleaningAbortedException;
-import io.castellan.server.kafka.log.cleaner.LogCompaction;
+import io.castellan.server.kafka.log.cleaner.LogCompactionPass;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.producer.ProducerLastRecord;
 import io.castellan.server.kafka.partition.LogMaintenanceScheduler;
@@ -53,7 +53,7 @@ public final class CompactionTask {
   private final LogCleanerThreadResources resources;
   private final LogManager logManager;
   private final Consumer<Outcome> onFinished;
-  private @Nullable LogCompaction compaction;
+  private @Nullable LogCompactionPass compaction;
 
   /**
    * How far the replacement of the original segments by the latest compacted segment has
@@ -120,8 +120,8 @@ public final class CompactionTask {
   private void compact() {
     runStep(
         () -> {
-          LogCompaction started =
-              LogCompaction.begin(
+          LogCompactionPass started =
+              LogCompactionPass.begin(
                   source,
                   partition.config(),
                   logToClean.range(),
@@ -132,7 +132,8 @@ public final class CompactionTask {
         });
   }
 
-  private void cleanNext(LogCompaction running, @Nullable Map<Long, ProducerLastRecord> producers) {
+  private void cleanNext(
+      LogCompactionPass running, @Nullable Map<Long, ProducerLastRecord> producers) {
     if (producers == null) {
       finish(Outcome.ABORTED);
       return;
@@ -170,7 +171,7 @@ public final class CompactionTask {
   }
 
   private void onReplaced(
-      LogCompaction running,
+      LogCompactionPass running,
       CompactedSegmentReplacement cleaned,
       @Nullable Map<Long, ProducerLastRecord> producers) {
     runStep(
@@ -279,7 +280,7 @@ public final class CompactionTask {
   }
 
   private void finish(Outcome outcome) {
-    LogCompaction running = compaction;
+    LogCompactionPass running = compaction;
     compaction = null;
     if (running != null) {
       running.close();

@@ -53,7 +53,7 @@ public final class FollowerFetchStateMachine {
   public record TruncateFullyAndStartAt(long offset) implements Step {}
 
   private final boolean truncatesOnFetch;
-  private final FollowerTruncationLogView log;
+  private final FollowerLogOffsetsView log;
   private final ArrayDeque<Step> pendingSteps = new ArrayDeque<>(2);
 
   /**
@@ -62,7 +62,7 @@ public final class FollowerFetchStateMachine {
    * @param truncatesOnFetch whether Fetch v12 or later is used
    * @param log the follower's log
    */
-  public FollowerFetchStateMachine(boolean truncatesOnFetch, FollowerTruncationLogView log) {
+  public FollowerFetchStateMachine(boolean truncatesOnFetch, FollowerLogOffsetsView log) {
     this.truncatesOnFetch = truncatesOnFetch;
     this.log = log;
     int latest = log.latestEpoch();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class IsrAndHighWatermarkTracker {
   private final int localBrokerId;
   private final long maxLagMs;
-  private final IsrEligibility isrEligibility;
+  private final IsrEligibilityChecker isrEligibility;
   private final Map<Integer, FollowerReplicaState> followers = new LinkedHashMap<>();
   private @Nullable InitialLeaderPartitionState leaderState;
   private List<Integer> isr = List.of();
@@ -33,7 +33,7 @@ public final class IsrAndHighWatermarkTracker {
    * @param isrEligibility decides which replicas may join the ISR
    */
   public IsrAndHighWatermarkTracker(
-      int localBrokerId, long maxLagMs, IsrEligibility isrEligibility) {
+      int localBrokerId, long maxLagMs, IsrEligibilityChecker isrEligibility) {
     this.localBrokerId = localBrokerId;
     this.maxLagMs = maxLagMs;
     this.isrEligibility = isrEligibility;

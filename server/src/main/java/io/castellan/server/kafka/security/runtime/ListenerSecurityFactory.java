@@ -16,8 +16,8 @@ import io.castellan.server.auth.UnsecuredOAuthBearerMechanism;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
-import io.castellan.server.kafka.interbroker.InterBrokerChannelSecurity;
 import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
+import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.network.ListenerSaslConfig;
 import io.castellan.server.net.ChannelSecurityInitializer;
@@ -92,8 +92,8 @@ public final class ListenerSecurityFactory {
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     ListenerSecurity.Sasl sasl = security.sasl();
     return sasl == null
-        ? new InterBrokerChannelSecurity(tls, null, 0, codecs)
-        : new InterBrokerChannelSecurity(
+        ? new InterBrokerTlsSaslInitializer(tls, null, 0, codecs)
+        : new InterBrokerTlsSaslInitializer(
             tls,
             login(listener, sasl),
             sasl.maxSessionMs().getOrDefault(sasl.ofBrokers(), 0L),

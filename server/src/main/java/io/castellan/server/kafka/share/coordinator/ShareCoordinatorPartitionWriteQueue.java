@@ -2,8 +2,8 @@ package io.castellan.server.kafka.share.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -24,7 +24,7 @@ final class ShareCoordinatorPartitionWriteQueue {
   final SharePartitionKey key;
 
   /** The committed state; null if the log has none. */
-  @Nullable ShareCoordinatorPartitionState state;
+  @Nullable DurableSharePartitionState state;
 
   private final ArrayDeque<QueuedOperation> waiting = new ArrayDeque<>(0);
   private boolean writing;
@@ -40,7 +40,7 @@ final class ShareCoordinatorPartitionWriteQueue {
    * flight.
    */
   interface Operation {
-    void run(long nowMs, CoordinatorEffects out);
+    void run(long nowMs, CoordinatorRecordsAndResponses out);
   }
 
   private record QueuedOperation(Operation request, Consumer<ErrorCode> onError) {}
@@ -54,7 +54,11 @@ final class ShareCoordinatorPartitionWriteQueue {
    *
    * @param onError called instead if the request cannot run
    */
-  void submit(Operation request, Consumer<ErrorCode> onError, long nowMs, CoordinatorEffects out) {
+  void submit(
+      Operation request,
+      Consumer<ErrorCode> onError,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     if (!writing) {
       request.run(nowMs, out);
     } else if (waiting.size() < MAX_WAITING) {
@@ -71,12 +75,12 @@ final class ShareCoordinatorPartitionWriteQueue {
    * @param callback receives {@code NONE} once the record is committed, or the error
    */
   void update(
-      ShareCoordinatorPartitionState before,
+      DurableSharePartitionState before,
       ShareStateRecord.Update update,
       int updatesPerSnapshot,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (before.updatesSinceSnapshot() < updatesPerSnapshot && !logMayDiverge) {
       append(
           ShareGroupStateRecordSerde.update(key, update),
@@ -85,19 +89,21 @@ final class ShareCoordinatorPartitionWriteQueue {
           out);
       return;
     }
-    ShareCoordinatorPartitionState after =
-        new ShareCoordinatorPartitionState(before.snapshot(before.snapshotEpoch(), nowMs));
+    DurableSharePartitionState after =
+        new DurableSharePartitionState(before.snapshot(before.snapshotEpoch(), nowMs));
     after.apply(update);
     snapshot(after.snapshot(before.snapshotEpoch() + 1, nowMs), callback, out);
   }
 
   /** Writes a snapshot record. */
   void snapshot(
-      ShareStateRecord.Snapshot snapshot, Consumer<ErrorCode> callback, CoordinatorEffects out) {
+      ShareStateRecord.Snapshot snapshot,
+      Consumer<ErrorCode> callback,
+      CoordinatorRecordsAndResponses out) {
     append(
         ShareGroupStateRecordSerde.snapshot(key, snapshot),
         () -> {
-          state = new ShareCoordinatorPartitionState(snapshot);
+          state = new DurableSharePartitionState(snapshot);
           logMayDiverge = false;
         },
         callback,
@@ -105,7 +111,7 @@ final class ShareCoordinatorPartitionWriteQueue {
   }
 
   /** Deletes the share partition's state by writing a tombstone record. */
-  void delete(Consumer<ErrorCode> callback, CoordinatorEffects out) {
+  void delete(Consumer<ErrorCode> callback, CoordinatorRecordsAndResponses out) {
     append(ShareGroupStateRecordSerde.tombstone(key), () -> state = null, callback, out);
   }
 
@@ -113,7 +119,7 @@ final class ShareCoordinatorPartitionWriteQueue {
       CoordinatorRecord record,
       Runnable whenWritten,
       Consumer<ErrorCode> callback,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     writing = true;
     out.append(
         List.of(record),
@@ -140,7 +146,7 @@ final class ShareCoordinatorPartitionWriteQueue {
   }
 
   /** Fails the queued requests because the coordinator has moved. */
-  void close(CoordinatorEffects out) {
+  void close(CoordinatorRecordsAndResponses out) {
     waiting.forEach(queued -> out.respond(queued.onError, ErrorCode.NOT_COORDINATOR));
     waiting.clear();
   }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.share.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
@@ -56,11 +56,11 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       long startOffset,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     ShareCoordinatorPartitionWriteQueue entry = entry(key);
     entry.submit(
         (now, next) -> {
-          ShareCoordinatorPartitionState before = entry.state;
+          DurableSharePartitionState before = entry.state;
           if (before != null && before.stateEpoch() > stateEpoch) {
             next.respond(callback, ErrorCode.FENCED_STATE_EPOCH);
           } else if (before != null && before.stateEpoch() == stateEpoch) {
@@ -97,7 +97,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       int leaderEpoch,
       BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     Consumer<ErrorCode> onError = error -> callback.accept(error, null);
     if (entry == null) {
@@ -106,7 +106,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     }
     entry.submit(
         (now, next) -> {
-          ShareCoordinatorPartitionState before = entry.state;
+          DurableSharePartitionState before = entry.state;
           if (before == null) {
             next.respond(onError, ErrorCode.INVALID_REQUEST);
           } else if (leaderEpoch >= 0 && before.leaderEpoch() > leaderEpoch) {
@@ -146,7 +146,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       SharePartitionStateUpdate update,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(update.key());
     if (entry == null) {
       out.respond(callback, ErrorCode.INVALID_REQUEST);
@@ -154,7 +154,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     }
     entry.submit(
         (now, next) -> {
-          ShareCoordinatorPartitionState before = entry.state;
+          DurableSharePartitionState before = entry.state;
           if (before == null) {
             next.respond(callback, ErrorCode.INVALID_REQUEST);
           } else if (before.leaderEpoch() > update.leaderEpoch()) {
@@ -193,7 +193,10 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   /** Deletes a share partition's state. Succeeds if there is none. */
   public void delete(
-      SharePartitionKey key, Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+      SharePartitionKey key,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     if (entry == null) {
       out.respond(callback, ErrorCode.NONE);
@@ -215,7 +218,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   /** Returns the summary of a share partition's state. */
   public SharePartitionStateSummary summary(SharePartitionKey key) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
-    ShareCoordinatorPartitionState state = entry == null ? null : entry.state;
+    DurableSharePartitionState state = entry == null ? null : entry.state;
     return state == null
         ? SharePartitionStateSummary.NONE
         : new SharePartitionStateSummary(
@@ -230,13 +233,14 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    *
    * @param callback receives {@code NONE} once all snapshots are written, or the first error
    */
-  public void snapshotAll(Consumer<ErrorCode> callback, long nowMs, CoordinatorEffects out) {
+  public void snapshotAll(
+      Consumer<ErrorCode> callback, long nowMs, CoordinatorRecordsAndResponses out) {
     entries.values().removeIf(ShareCoordinatorPartitionWriteQueue::isUnused);
     ResultAggregator aggregator = new ResultAggregator(entries.size() + 1, callback);
     for (ShareCoordinatorPartitionWriteQueue entry : entries.values()) {
       entry.submit(
           (now, next) -> {
-            ShareCoordinatorPartitionState before = entry.state;
+            DurableSharePartitionState before = entry.state;
             if (before == null) {
               next.respond(aggregator, ErrorCode.NONE);
             } else {
@@ -278,8 +282,8 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     if (value == null) {
       entries.remove(recordKey.shareKey());
     } else if (recordKey.isSnapshot()) {
-      ShareCoordinatorPartitionState state =
-          new ShareCoordinatorPartitionState(
+      DurableSharePartitionState state =
+          new DurableSharePartitionState(
               ShareGroupStateRecordSerde.read(ShareStateRecord.Snapshot.class, value));
       entry(recordKey.shareKey()).state = state;
     } else {
@@ -311,7 +315,10 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {}
+      int leaderEpoch,
+      OpenTransactionRecordKeys pending,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {}
 
   /**
    * Does nothing when a transaction commits on the share state topic. Coordinators never write to
@@ -322,7 +329,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   public void onTransactionCommitted(long nowMs) {}
 
   @Override
-  public void onUnloaded(long nowMs, CoordinatorEffects out) {
+  public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
     entries.values().forEach(entry -> entry.close(out));
     entries.clear();
   }
@@ -335,5 +342,5 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorEffects out) {}
+  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {}
 }

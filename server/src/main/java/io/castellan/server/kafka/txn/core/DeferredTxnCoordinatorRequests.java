@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,13 +30,13 @@ final class DeferredTxnCoordinatorRequests {
      *
      * @param deadlineMs the time after which the request fails instead of being deferred again
      */
-    void run(long deadlineMs, long nowMs, CoordinatorEffects out);
+    void run(long deadlineMs, long nowMs, CoordinatorRecordsAndResponses out);
   }
 
   /** A deferred request with its deadline and error callback. */
   record DeferredRequest(long deadlineMs, RetriableRequest request, Consumer<ErrorCode> onError) {}
 
-  private final Set<TransactionalIdCoordinatorState> entriesWithWaiters = new LinkedHashSet<>();
+  private final Set<TransactionMetadataCacheEntry> entriesWithWaiters = new LinkedHashSet<>();
   private long wakeAtMs = Long.MAX_VALUE;
 
   /**
@@ -49,10 +49,10 @@ final class DeferredTxnCoordinatorRequests {
 
   /** Defers a request, or fails it if its deadline has passed or too many are waiting. */
   void defer(
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       DeferredRequest request,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (request.deadlineMs <= nowMs || entry.waiting.size() >= MAX_PER_ID) {
       out.respond(request.onError, ErrorCode.CONCURRENT_TRANSACTIONS);
       return;
@@ -63,7 +63,8 @@ final class DeferredTxnCoordinatorRequests {
   }
 
   /** Retries the deferred requests of a transactional id whose state has changed. */
-  void onChange(TransactionalIdCoordinatorState entry, long nowMs, CoordinatorEffects out) {
+  void onChange(
+      TransactionMetadataCacheEntry entry, long nowMs, CoordinatorRecordsAndResponses out) {
     if (entry.waiting.isEmpty()) {
       return;
     }
@@ -78,12 +79,12 @@ final class DeferredTxnCoordinatorRequests {
   }
 
   /** Fails the requests whose deadline has passed. */
-  void onTime(long nowMs, CoordinatorEffects out) {
+  void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
     if (nowMs < wakeAtMs) {
       return;
     }
     wakeAtMs = Long.MAX_VALUE;
-    for (TransactionalIdCoordinatorState entry : List.copyOf(entriesWithWaiters)) {
+    for (TransactionMetadataCacheEntry entry : List.copyOf(entriesWithWaiters)) {
       ArrayDeque<DeferredRequest> waiting = entry.waiting;
       while (!waiting.isEmpty() && waiting.element().deadlineMs <= nowMs) {
         out.respond(waiting.remove().onError, ErrorCode.CONCURRENT_TRANSACTIONS);
@@ -97,8 +98,8 @@ final class DeferredTxnCoordinatorRequests {
   }
 
   /** Fails all deferred requests because the coordinator has moved. */
-  void onUnloaded(CoordinatorEffects out) {
-    for (TransactionalIdCoordinatorState entry : entriesWithWaiters) {
+  void onUnloaded(CoordinatorRecordsAndResponses out) {
+    for (TransactionMetadataCacheEntry entry : entriesWithWaiters) {
       entry.waiting.forEach(waiting -> out.respond(waiting.onError, ErrorCode.NOT_COORDINATOR));
       entry.waiting.clear();
     }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.txn.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -43,12 +43,12 @@ final class EndTxnProcessor {
 
   /** Handles an EndTxn request, or its retry, from the current producer. */
   void end(
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TransactionMetadata current,
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     switch (current.state()) {
       case ONGOING -> prepare(entry, current, request, callback, nowMs, out);
       case PREPARE_COMMIT, PREPARE_ABORT ->
@@ -75,12 +75,12 @@ final class EndTxnProcessor {
   }
 
   private void prepare(
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TransactionMetadata current,
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (request.bumpsEpoch()
         && TransactionMetadata.isEpochExhausted(current.epoch())
         && request.spareProducerId() == RecordBatch.NO_PRODUCER_ID) {
@@ -110,10 +110,10 @@ final class EndTxnProcessor {
 
   /** Aborts an open transaction and fences its producer. */
   void fence(
-      TransactionalIdCoordinatorState entry,
-      TransactionalIdCoordinatorState.WriteCallback onPrepared,
+      TransactionMetadataCacheEntry entry,
+      TransactionMetadataCacheEntry.WriteCallback onPrepared,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     TransactionMetadata current = entry.current;
     if (current == null || current.state() != KafkaTransactionState.ONGOING) {
       throw new IllegalStateException(
@@ -132,10 +132,10 @@ final class EndTxnProcessor {
   }
 
   private void prepare(
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TransactionMetadata prepared,
-      TransactionalIdCoordinatorState.WriteCallback onPrepared,
-      CoordinatorEffects out) {
+      TransactionMetadataCacheEntry.WriteCallback onPrepared,
+      CoordinatorRecordsAndResponses out) {
     entry.write(
         prepared,
         out,
@@ -152,10 +152,10 @@ final class EndTxnProcessor {
    * partitions.
    */
   void resume(
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TransactionMetadata prepared,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     entry.partitionsAwaitingMarker.clear();
     entry.partitionsAwaitingMarker.addAll(prepared.partitions());
     entry.failures = 0;
@@ -167,7 +167,9 @@ final class EndTxnProcessor {
   }
 
   private void sendMarkers(
-      TransactionalIdCoordinatorState entry, TransactionMetadata prepared, CoordinatorEffects out) {
+      TransactionMetadataCacheEntry entry,
+      TransactionMetadata prepared,
+      CoordinatorRecordsAndResponses out) {
     entry.retryAtMs = Long.MAX_VALUE;
     out.respond(
         markerWriter::write,
@@ -183,11 +185,11 @@ final class EndTxnProcessor {
 
   /** Handles marker results: completes the transaction or schedules a retry. */
   void onMarkers(
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TxnMarkers sent,
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     TransactionMetadata current = entry.current;
     if (current == null
         || !current.state().isPrepared()
@@ -215,10 +217,10 @@ final class EndTxnProcessor {
   }
 
   private void complete(
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TransactionMetadata prepared,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     entry.retryAtMs = Long.MAX_VALUE;
     entry.write(
         prepared.complete(nowMs),
@@ -230,7 +232,7 @@ final class EndTxnProcessor {
         });
   }
 
-  private void scheduleRetry(TransactionalIdCoordinatorState entry, long nowMs) {
+  private void scheduleRetry(TransactionMetadataCacheEntry entry, long nowMs) {
     if (entry.retryAtMs == Long.MAX_VALUE) {
       int backoffMs =
           Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS << Math.min(entry.failures++, 10));
@@ -248,12 +250,14 @@ final class EndTxnProcessor {
    * whose backoff has elapsed.
    */
   void onTime(
-      Iterable<TransactionalIdCoordinatorState> entries, long nowMs, CoordinatorEffects out) {
+      Iterable<TransactionMetadataCacheEntry> entries,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     if (nowMs < wakeAtMs) {
       return;
     }
     wakeAtMs = Long.MAX_VALUE;
-    for (TransactionalIdCoordinatorState entry : entries) {
+    for (TransactionMetadataCacheEntry entry : entries) {
       TransactionMetadata prepared = entry.current;
       if (entry.retryAtMs <= nowMs && prepared != null && !entry.writing) {
         if (entry.partitionsAwaitingMarker.isEmpty()) {

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -13,16 +13,16 @@ import java.util.function.Function;
  * unless it has been fenced (KIP-360). Owned by its shard.
  */
 final class InitProducerIdProcessor {
-  private final Map<String, TransactionalIdCoordinatorState> entries;
+  private final Map<String, TransactionMetadataCacheEntry> entries;
   private final EndTxnProcessor endTxnProcessor;
   private final DeferredTxnCoordinatorRequests waiters;
-  private final Function<String, TransactionalIdCoordinatorState> newEntry;
+  private final Function<String, TransactionMetadataCacheEntry> newEntry;
 
   InitProducerIdProcessor(
-      Map<String, TransactionalIdCoordinatorState> entries,
+      Map<String, TransactionMetadataCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
       DeferredTxnCoordinatorRequests waiters,
-      Function<String, TransactionalIdCoordinatorState> newEntry) {
+      Function<String, TransactionMetadataCacheEntry> newEntry) {
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
     this.waiters = waiters;
@@ -39,8 +39,8 @@ final class InitProducerIdProcessor {
       Consumer<ProducerIdAndEpochResult> callback,
       long deadlineMs,
       long nowMs,
-      CoordinatorEffects out) {
-    TransactionalIdCoordinatorState entry = entries.get(request.transactionalId());
+      CoordinatorRecordsAndResponses out) {
+    TransactionMetadataCacheEntry entry = entries.get(request.transactionalId());
     if (entry == null) {
       create(request, callback, nowMs, out);
       return;
@@ -78,11 +78,11 @@ final class InitProducerIdProcessor {
 
   private void defer(
       InitProducerIdParams request,
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       Consumer<ProducerIdAndEpochResult> callback,
       long deadlineMs,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     waiters.defer(
         entry,
         new DeferredTxnCoordinatorRequests.DeferredRequest(
@@ -98,12 +98,12 @@ final class InitProducerIdProcessor {
       InitProducerIdParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     if (request.spareProducerId() < 0) {
       out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;
     }
-    TransactionalIdCoordinatorState entry = newEntry.apply(request.transactionalId());
+    TransactionMetadataCacheEntry entry = newEntry.apply(request.transactionalId());
     entries.put(entry.id, entry);
     TransactionMetadata first =
         TransactionMetadata.empty(
@@ -126,7 +126,7 @@ final class InitProducerIdProcessor {
    */
   private static boolean isValidProducerId(
       InitProducerIdParams request,
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TransactionMetadata current) {
     return request.producerId() == current.producerId()
         || (request.producerId() == entry.lastProducerId
@@ -135,11 +135,11 @@ final class InitProducerIdProcessor {
 
   private void bumpEpoch(
       InitProducerIdParams request,
-      TransactionalIdCoordinatorState entry,
+      TransactionMetadataCacheEntry entry,
       TransactionMetadata current,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     boolean isCurrent = !request.hasProducerId() || request.epoch() == current.epoch();
     if (!isCurrent) {
       // A request with the previous epoch is a retry whose response was lost, and gets the current

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import java.nio.ByteBuffer;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * needs; it completes any transaction that it loads in a prepare state.
  */
 public final class TransactionCoordinatorShard implements CoordinatorShard {
-  private final Map<String, TransactionalIdCoordinatorState> entries = new HashMap<>();
+  private final Map<String, TransactionMetadataCacheEntry> entries = new HashMap<>();
   private final DeferredTxnCoordinatorRequests waiters = new DeferredTxnCoordinatorRequests();
   private final EndTxnProcessor endTxnProcessor;
   private final InitProducerIdProcessor initProcessor;
@@ -45,8 +45,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     this.expiration = new TxnExpirationManager(entries, endTxnProcessor, waiters, options);
   }
 
-  private TransactionalIdCoordinatorState newEntry(String id) {
-    return new TransactionalIdCoordinatorState(id, waiters, useV1Records);
+  private TransactionMetadataCacheEntry newEntry(String id) {
+    return new TransactionMetadataCacheEntry(id, waiters, useV1Records);
   }
 
   // ---- request handling ----
@@ -56,7 +56,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       InitProducerIdParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     initProcessor.init(
         request, callback, DeferredTxnCoordinatorRequests.deadlineFrom(nowMs), nowMs, out);
     expiration.scheduleChecks(nowMs);
@@ -73,7 +73,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       boolean bumpsEpoch,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     add(
         producer,
         partitions,
@@ -91,8 +91,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long deadlineMs,
       long nowMs,
-      CoordinatorEffects out) {
-    TransactionalIdCoordinatorState entry = entries.get(producer.transactionalId());
+      CoordinatorRecordsAndResponses out) {
+    TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
     if (rejection != ErrorCode.NONE || entry == null || current == null) {
@@ -128,9 +128,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     TransactionalProducerIdentity producer = request.producer();
-    TransactionalIdCoordinatorState entry = entries.get(producer.transactionalId());
+    TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
     TransactionMetadata current = entry == null ? null : entry.current;
     if (current != null && request.bumpsEpoch() && current.isEndTxnRetry(producer)) {
       out.respond(
@@ -157,7 +157,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    *     the producer is invalid or its transaction is completing
    */
   public ErrorCode verify(TransactionalProducerIdentity producer, TopicPartition partition) {
-    TransactionalIdCoordinatorState entry = entries.get(producer.transactionalId());
+    TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
     if (rejection != ErrorCode.NONE || current == null) {
@@ -172,7 +172,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   private static ErrorCode validateProducer(
-      @Nullable TransactionalIdCoordinatorState entry, TransactionalProducerIdentity producer) {
+      @Nullable TransactionMetadataCacheEntry entry, TransactionalProducerIdentity producer) {
     TransactionMetadata current = entry == null ? null : entry.current;
     if (current == null || producer.producerId() != current.clientProducerId()) {
       return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -184,7 +184,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   /** Returns the metadata of a transactional id, or null if it is unknown. */
   public @Nullable TransactionMetadata transaction(String transactionalId) {
-    TransactionalIdCoordinatorState entry = entries.get(transactionalId);
+    TransactionMetadataCacheEntry entry = entries.get(transactionalId);
     return entry == null ? null : entry.current;
   }
 
@@ -198,8 +198,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       TxnMarkers sent,
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
-      CoordinatorEffects out) {
-    TransactionalIdCoordinatorState entry = entries.get(sent.transactionalId());
+      CoordinatorRecordsAndResponses out) {
+    TransactionMetadataCacheEntry entry = entries.get(sent.transactionalId());
     if (entry != null) {
       endTxnProcessor.onMarkers(entry, sent, outcomes, nowMs, out);
     }
@@ -213,7 +213,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     if (value == null) {
       entries.remove(id);
     } else {
-      TransactionalIdCoordinatorState entry = newEntry(id);
+      TransactionMetadataCacheEntry entry = newEntry(id);
       entry.current = TransactionStateRecordSerde.readValue(id, value);
       entries.put(id, entry);
     }
@@ -242,9 +242,12 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorEffects out) {
+      int leaderEpoch,
+      OpenTransactionRecordKeys pending,
+      long nowMs,
+      CoordinatorRecordsAndResponses out) {
     endTxnProcessor.setCoordinatorEpoch(leaderEpoch);
-    for (TransactionalIdCoordinatorState entry : entries.values()) {
+    for (TransactionMetadataCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current != null && current.state().isPrepared()) {
         endTxnProcessor.resume(entry, current, nowMs, out);
@@ -264,7 +267,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onUnloaded(long nowMs, CoordinatorEffects out) {
+  public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
     // Do not respond here to requests that are waiting for a write to the transaction log. They get
     // their response when that write fails.
     entries.clear();
@@ -280,7 +283,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorEffects out) {
+  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
     waiters.onTime(nowMs, out);
     endTxnProcessor.onTime(entries.values(), nowMs, out);
     expiration.onTime(nowMs, out);

@@ -28,7 +28,7 @@ public record TransactionMetadata(
     Set<TopicPartition> partitions,
     long startMs,
     long updatedMs,
-    TransactionV2ProducerState epochBump) {
+    TxnProducerIdRotation epochBump) {
   /**
    * The placeholder for the transaction start time of a producer that has not started any
    * transaction.
@@ -58,7 +58,7 @@ public record TransactionMetadata(
         Set.of(),
         NO_TIMESTAMP,
         nowMs,
-        TransactionV2ProducerState.NONE);
+        TxnProducerIdRotation.NONE);
   }
 
   /**
@@ -86,12 +86,12 @@ public record TransactionMetadata(
         all,
         start,
         nowMs,
-        TransactionV2ProducerState.of(bumpsEpoch));
+        TxnProducerIdRotation.of(bumpsEpoch));
   }
 
   /** Prepares a commit or abort that keeps the producer epoch (transaction V1). */
   TransactionMetadata prepareEnd(boolean committed, long nowMs) {
-    return prepareEnd(committed, epoch, TransactionV2ProducerState.NONE, nowMs);
+    return prepareEnd(committed, epoch, TxnProducerIdRotation.NONE, nowMs);
   }
 
   /**
@@ -102,10 +102,10 @@ public record TransactionMetadata(
    * @param spareProducerId the next producer id, used if the epoch is exhausted
    */
   TransactionMetadata prepareEndWithEpochBump(boolean committed, long spareProducerId, long nowMs) {
-    TransactionV2ProducerState nextEpochBump =
+    TxnProducerIdRotation nextEpochBump =
         isEpochExhausted(epoch)
-            ? TransactionV2ProducerState.withNextProducerId(spareProducerId)
-            : TransactionV2ProducerState.BUMP;
+            ? TxnProducerIdRotation.withNextProducerId(spareProducerId)
+            : TxnProducerIdRotation.BUMP;
     return prepareEnd(committed, (short) (epoch + 1), nextEpochBump, nowMs);
   }
 
@@ -123,12 +123,12 @@ public record TransactionMetadata(
     return prepareEnd(
         false,
         (short) Math.min(fencingEpoch, Short.MAX_VALUE),
-        TransactionV2ProducerState.of(epochBump.bumpsEpoch()),
+        TxnProducerIdRotation.of(epochBump.bumpsEpoch()),
         nowMs);
   }
 
   private TransactionMetadata prepareEnd(
-      boolean committed, short markerEpoch, TransactionV2ProducerState nextEpochBump, long nowMs) {
+      boolean committed, short markerEpoch, TxnProducerIdRotation nextEpochBump, long nowMs) {
     return transitionTo(
         committed ? KafkaTransactionState.PREPARE_COMMIT : KafkaTransactionState.PREPARE_ABORT,
         producerId,
@@ -151,7 +151,7 @@ public record TransactionMetadata(
         startMs,
         nowMs,
         epochBump.hasNextProducerId()
-            ? new TransactionV2ProducerState(true, producerId, RecordBatch.NO_PRODUCER_ID)
+            ? new TxnProducerIdRotation(true, producerId, RecordBatch.NO_PRODUCER_ID)
             : epochBump);
   }
 
@@ -162,7 +162,7 @@ public record TransactionMetadata(
       Set<TopicPartition> nextPartitions,
       long nextStartMs,
       long nowMs,
-      TransactionV2ProducerState nextEpochBump) {
+      TxnProducerIdRotation nextEpochBump) {
     return new TransactionMetadata(
         id,
         nextProducerId,

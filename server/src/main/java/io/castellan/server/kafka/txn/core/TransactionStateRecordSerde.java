@@ -16,7 +16,7 @@ import java.util.TreeSet;
 /**
  * Serializes {@code __transaction_state} records: an int16 version followed by the message fields.
  *
- * <p>Version 1 adds the {@link TransactionV2ProducerState}. Apache Kafka 3.4.1 and later can read
+ * <p>Version 1 adds the {@link TxnProducerIdRotation}. Apache Kafka 3.4.1 and later can read
  * version 1 and ignore its unknown fields (KIP-915). Older brokers stop loading at the first
  * version 1 record and miss all later transactional ids. Version 1 is therefore written only while
  * {@code transaction.version} is finalized, which guarantees that the cluster has no such brokers.
@@ -43,8 +43,8 @@ final class TransactionStateRecordSerde {
    * @param useV1Records whether all brokers can read version 1
    */
   static CoordinatorRecord of(TransactionMetadata transaction, boolean useV1Records) {
-    TransactionV2ProducerState epochBump =
-        useV1Records ? transaction.epochBump() : TransactionV2ProducerState.NONE;
+    TxnProducerIdRotation epochBump =
+        useV1Records ? transaction.epochBump() : TxnProducerIdRotation.NONE;
     return new CoordinatorRecord(
         key(transaction.id()),
         serialize(
@@ -113,7 +113,7 @@ final class TransactionStateRecordSerde {
         partitions,
         stored.transactionStartTimestampMs(),
         stored.transactionLastUpdateTimestampMs(),
-        new TransactionV2ProducerState(
+        new TxnProducerIdRotation(
             stored.clientTransactionVersion() >= TxnMarkers.TRANSACTION_V2,
             stored.previousProducerId() == stored.producerId() ? NONE : stored.previousProducerId(),
             stored.nextProducerId()));

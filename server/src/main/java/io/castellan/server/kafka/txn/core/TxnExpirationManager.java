@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +20,7 @@ final class TxnExpirationManager {
    */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 
-  private final Map<String, TransactionalIdCoordinatorState> entries;
+  private final Map<String, TransactionMetadataCacheEntry> entries;
   private final EndTxnProcessor endTxnProcessor;
   private final DeferredTxnCoordinatorRequests waiters;
   private final TxnCoordinatorOptions options;
@@ -28,7 +28,7 @@ final class TxnExpirationManager {
   private long expiryCheckAtMs = Long.MAX_VALUE;
 
   TxnExpirationManager(
-      Map<String, TransactionalIdCoordinatorState> entries,
+      Map<String, TransactionMetadataCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
       DeferredTxnCoordinatorRequests waiters,
       TxnCoordinatorOptions options) {
@@ -57,7 +57,7 @@ final class TxnExpirationManager {
     return Math.min(timeoutCheckAtMs, expiryCheckAtMs);
   }
 
-  void onTime(long nowMs, CoordinatorEffects out) {
+  void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
     if (timeoutCheckAtMs <= nowMs) {
       timeoutCheckAtMs = Long.MAX_VALUE;
       abortTimedOut(nowMs, out);
@@ -69,9 +69,9 @@ final class TxnExpirationManager {
     }
   }
 
-  private void abortTimedOut(long nowMs, CoordinatorEffects out) {
+  private void abortTimedOut(long nowMs, CoordinatorRecordsAndResponses out) {
     boolean anyOpen = false;
-    for (TransactionalIdCoordinatorState entry : entries.values()) {
+    for (TransactionMetadataCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current == null || current.state() != KafkaTransactionState.ONGOING) {
         continue;
@@ -92,10 +92,10 @@ final class TxnExpirationManager {
     }
   }
 
-  private void deleteExpiredIds(long nowMs, CoordinatorEffects out) {
-    List<TransactionalIdCoordinatorState> batch = new ArrayList<>();
+  private void deleteExpiredIds(long nowMs, CoordinatorRecordsAndResponses out) {
+    List<TransactionMetadataCacheEntry> batch = new ArrayList<>();
     int chars = 0;
-    for (TransactionalIdCoordinatorState entry : entries.values()) {
+    for (TransactionMetadataCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current != null && !entry.writing && isExpired(current, nowMs)) {
         batch.add(entry);
@@ -121,16 +121,16 @@ final class TxnExpirationManager {
   }
 
   private void writeTombstones(
-      List<TransactionalIdCoordinatorState> expired, CoordinatorEffects out) {
+      List<TransactionMetadataCacheEntry> expired, CoordinatorRecordsAndResponses out) {
     List<CoordinatorRecord> tombstones = new ArrayList<>(expired.size());
-    for (TransactionalIdCoordinatorState entry : expired) {
+    for (TransactionMetadataCacheEntry entry : expired) {
       entry.writing = true;
       tombstones.add(TransactionStateRecordSerde.tombstone(entry.id));
     }
     out.append(
         tombstones,
         (error, nowMs, next) -> {
-          for (TransactionalIdCoordinatorState entry : expired) {
+          for (TransactionMetadataCacheEntry entry : expired) {
             entry.writing = false;
             if (error == ErrorCode.NONE) {
               entries.remove(entry.id, entry);

@@ -58,7 +58,7 @@ public record BrokerZnode(
    * Encodes the broker registration in the JSON version that {@code inter.broker.protocol.version}
    * implies.
    */
-  public byte[] encode(KafkaZnodeVersions format) {
+  public byte[] encode(KafkaZnodeSchemaVersions format) {
     BrokerEndpoint plaintext =
         endpoints.stream()
             .filter(endpoint -> endpoint.securityProtocol().equals(PLAINTEXT))

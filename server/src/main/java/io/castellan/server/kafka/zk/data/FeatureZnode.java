@@ -20,7 +20,7 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
   }
 
   /** Encodes the znode in format version 1 or 2. */
-  public byte[] encode(KafkaZnodeVersions format) {
+  public byte[] encode(KafkaZnodeSchemaVersions format) {
     int version = Math.max(1, format.featureVersion());
     return ZnodeJsonWriter.writeObject(
         json -> {

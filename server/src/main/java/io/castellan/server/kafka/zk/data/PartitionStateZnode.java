@@ -62,7 +62,7 @@ public record PartitionStateZnode(
     return TopicZnode.PARENT + "/" + topic + "/partitions/" + partition + "/state";
   }
 
-  public byte[] encode(KafkaZnodeVersions format) {
+  public byte[] encode(KafkaZnodeSchemaVersions format) {
     return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("controller_epoch", controllerEpoch);

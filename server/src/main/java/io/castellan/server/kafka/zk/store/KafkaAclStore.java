@@ -10,7 +10,7 @@ import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.zk.data.AclChangeNotificationZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.data.ResourceAclZnode;
-import io.castellan.server.zkclient.ZkResult;
+import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.GetData;
@@ -265,7 +265,8 @@ public final class KafkaAclStore {
     }
   }
 
-  private Set<KafkaAclEntry> parseAcls(ResourcePattern pattern, ZkResult<GetData.Response> read) {
+  private Set<KafkaAclEntry> parseAcls(
+      ResourcePattern pattern, ZkOperationResult<GetData.Response> read) {
     if (read.error() == KeeperError.NO_NODE) {
       return Set.of();
     }

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.TopicStateFromZk;
+import io.castellan.server.kafka.controller.core.TopicAssignmentAndPartitionStates;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
@@ -11,7 +11,7 @@ import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
-import io.castellan.server.zkclient.ZkResult;
+import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.GetChildren;
 import io.castellan.zk.protocol.message.GetData;
@@ -102,13 +102,14 @@ public final class KafkaClusterZnodeReader {
   public void topics(
       Collection<String> names,
       Map<String, TopicImage> visibleTopics,
-      Consumer<List<TopicStateFromZk>> done) {
-    Map<String, Map<Integer, TopicStateFromZk.VersionedState>> prefetched = new HashMap<>();
+      Consumer<List<TopicAssignmentAndPartitionStates>> done) {
+    Map<String, Map<Integer, TopicAssignmentAndPartitionStates.VersionedState>> prefetched =
+        new HashMap<>();
     List<StateRead> expectedStates = new ArrayList<>();
     for (String name : names) {
       TopicImage topic = visibleTopics.get(name);
       if (topic != null) {
-        Map<Integer, TopicStateFromZk.VersionedState> states = new HashMap<>();
+        Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new HashMap<>();
         topic
             .partitions()
             .forEach(
@@ -117,11 +118,11 @@ public final class KafkaClusterZnodeReader {
         prefetched.put(name, states);
       }
     }
-    List<TopicStateFromZk> topics = new ArrayList<>();
+    List<TopicAssignmentAndPartitionStates> topics = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(next -> assignments(names, topics, next), next -> states(expectedStates, next)),
         () -> {
-          for (TopicStateFromZk topic : topics) {
+          for (TopicAssignmentAndPartitionStates topic : topics) {
             topic.states().putAll(prefetched.getOrDefault(topic.name(), Map.of()));
           }
           states(missingStates(topics), () -> done.accept(topics));
@@ -145,9 +146,10 @@ public final class KafkaClusterZnodeReader {
                             .orElse(0))));
   }
 
-  private static List<StateRead> missingStates(Collection<TopicStateFromZk> topics) {
+  private static List<StateRead> missingStates(
+      Collection<TopicAssignmentAndPartitionStates> topics) {
     List<StateRead> missing = new ArrayList<>();
-    for (TopicStateFromZk topic : topics) {
+    for (TopicAssignmentAndPartitionStates topic : topics) {
       for (int partition : topic.znode().partitions().keySet()) {
         if (!topic.states().containsKey(partition)) {
           missing.add(new StateRead(topic.name(), partition, topic.states()));
@@ -161,9 +163,10 @@ public final class KafkaClusterZnodeReader {
    * Reads newly created topics. Partition states are read only for topics that already have a
    * {@code partitions} znode.
    */
-  public void newTopics(Collection<String> names, Consumer<List<TopicStateFromZk>> done) {
+  public void newTopics(
+      Collection<String> names, Consumer<List<TopicAssignmentAndPartitionStates>> done) {
     Set<String> withPartitionsZnode = new HashSet<>();
-    List<TopicStateFromZk> topics = new ArrayList<>();
+    List<TopicAssignmentAndPartitionStates> topics = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(
             next ->
@@ -190,7 +193,8 @@ public final class KafkaClusterZnodeReader {
                 () -> done.accept(topics)));
   }
 
-  private void assignments(Collection<String> names, List<TopicStateFromZk> topics, Runnable done) {
+  private void assignments(
+      Collection<String> names, List<TopicAssignmentAndPartitionStates> topics, Runnable done) {
     znodes.forEach(
         names,
         (name, next) ->
@@ -201,7 +205,8 @@ public final class KafkaClusterZnodeReader {
                   if (result.error() == KeeperError.SESSION_EXPIRED) {
                     return;
                   }
-                  TopicStateFromZk topic = parseOrNull(result, node -> assignment(name, node));
+                  TopicAssignmentAndPartitionStates topic =
+                      parseOrNull(result, node -> assignment(name, node));
                   if (topic != null) {
                     topics.add(topic);
                   }
@@ -213,21 +218,23 @@ public final class KafkaClusterZnodeReader {
   /**
    * Reads and watches a topic's assignment. The callback receives null if the topic does not exist.
    */
-  public void topic(String name, Consumer<@Nullable TopicStateFromZk> done) {
+  public void topic(String name, Consumer<@Nullable TopicAssignmentAndPartitionStates> done) {
     znodes.read(
         TopicZnode.path(name),
         true,
         result -> done.accept(parseOrNull(result, node -> assignment(name, node))));
   }
 
-  private static TopicStateFromZk assignment(String topic, GetData.Response node) {
-    return new TopicStateFromZk(
+  private static TopicAssignmentAndPartitionStates assignment(String topic, GetData.Response node) {
+    return new TopicAssignmentAndPartitionStates(
         topic, TopicZnode.decode(topic, node.data()), node.stat().version(), new HashMap<>());
   }
 
   /** Reads a partition's state. The callback receives null if there is none. */
   public void state(
-      String topic, int partition, Consumer<TopicStateFromZk.@Nullable VersionedState> done) {
+      String topic,
+      int partition,
+      Consumer<TopicAssignmentAndPartitionStates.@Nullable VersionedState> done) {
     znodes.read(
         PartitionStateZnode.path(topic, partition),
         false,
@@ -243,7 +250,7 @@ public final class KafkaClusterZnodeReader {
    */
   public void stateIfReadable(
       TopicPartition partition,
-      Consumer<TopicStateFromZk.@Nullable VersionedState> done,
+      Consumer<TopicAssignmentAndPartitionStates.@Nullable VersionedState> done,
       Runnable unreadable) {
     String path = PartitionStateZnode.path(partition.topic(), partition.partition());
     znodes.read(
@@ -254,7 +261,7 @@ public final class KafkaClusterZnodeReader {
             done.accept(null);
             return;
           }
-          TopicStateFromZk.VersionedState state =
+          TopicAssignmentAndPartitionStates.VersionedState state =
               parseOrNull(
                   result, node -> parseState(partition.topic(), partition.partition(), node));
           if (state != null) {
@@ -265,9 +272,9 @@ public final class KafkaClusterZnodeReader {
         });
   }
 
-  private static TopicStateFromZk.VersionedState parseState(
+  private static TopicAssignmentAndPartitionStates.VersionedState parseState(
       String topic, int partition, GetData.Response node) {
-    return new TopicStateFromZk.VersionedState(
+    return new TopicAssignmentAndPartitionStates.VersionedState(
         PartitionStateZnode.decode(topic, partition, node.data()), node.stat().version());
   }
 
@@ -295,14 +302,14 @@ public final class KafkaClusterZnodeReader {
   }
 
   /** Reads the configs of the given topics. */
-  public void topicConfigs(Collection<String> topics, Consumer<ClusterDelta> done) {
-    ClusterDelta found = new ClusterDelta();
+  public void topicConfigs(Collection<String> topics, Consumer<ClusterMetadataDelta> done) {
+    ClusterMetadataDelta found = new ClusterMetadataDelta();
     configs(EntityConfigZnode.TOPICS, topics, found::putTopicConfig, () -> done.accept(found));
   }
 
   /** Reads the configs of all users. */
-  public void users(Consumer<ClusterDelta> done) {
-    ClusterDelta found = new ClusterDelta();
+  public void users(Consumer<ClusterMetadataDelta> done) {
+    ClusterMetadataDelta found = new ClusterMetadataDelta();
     znodes.children(
         EntityConfigZnode.USERS,
         false,
@@ -348,7 +355,9 @@ public final class KafkaClusterZnodeReader {
 
   /** A pending read of one partition's state znode, and the map in which to store the result. */
   private record StateRead(
-      String topic, int partition, Map<Integer, TopicStateFromZk.VersionedState> states) {
+      String topic,
+      int partition,
+      Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states) {
     String path() {
       return PartitionStateZnode.path(topic, partition);
     }
@@ -363,11 +372,11 @@ public final class KafkaClusterZnodeReader {
         reads,
         StateRead::path,
         (read, result) -> {
-          TopicStateFromZk.VersionedState state =
+          TopicAssignmentAndPartitionStates.VersionedState state =
               parseOrNull(
                   result,
                   node ->
-                      new TopicStateFromZk.VersionedState(
+                      new TopicAssignmentAndPartitionStates.VersionedState(
                           parsedStates.computeIfAbsent(
                               text(node.data()),
                               text ->
@@ -403,13 +412,13 @@ public final class KafkaClusterZnodeReader {
         znode.minIsr());
   }
 
-  private static Set<String> namesOf(ZkResult<GetChildren.Response> result) {
+  private static Set<String> namesOf(ZkOperationResult<GetChildren.Response> result) {
     return result.isOk() ? Set.copyOf(result.get().children()) : Set.of();
   }
 
   /** Returns the parsed znode data, or null if the znode is missing or cannot be read or parsed. */
   public static <T> @Nullable T parseOrNull(
-      ZkResult<GetData.Response> result, Function<GetData.Response, T> parser) {
+      ZkOperationResult<GetData.Response> result, Function<GetData.Response, T> parser) {
     if (!result.isOk()) {
       if (result.error() != KeeperError.NO_NODE && result.error() != KeeperError.SESSION_EXPIRED) {
         log.error(

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.zk.store;
 
-import io.castellan.server.kafka.metadata.ClusterDelta;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.HashSet;
@@ -31,19 +31,19 @@ public final class QuotaEntityConfigReader {
   }
 
   /** Rereads one entity's config. */
-  public void read(String entityPath, Consumer<ClusterDelta> publish) {
+  public void read(String entityPath, Consumer<ClusterMetadataDelta> publish) {
     reader.configIfReadable(
         EntityConfigZnode.ROOT + "/" + entityPath,
         config -> {
           log.info("Quota config changed entity={} keys={}", entityPath, config.keySet());
-          ClusterDelta delta = new ClusterDelta();
+          ClusterMetadataDelta delta = new ClusterMetadataDelta();
           put(delta, entityPath, config);
           publish.accept(delta);
         });
   }
 
   /** Reads all entity configs and clears those of entities that no longer exist. */
-  public void readAll(ClusterDelta delta, Runnable done) {
+  public void readAll(ClusterMetadataDelta delta, Runnable done) {
     Set<String> before = Set.copyOf(loadedPaths);
     before.forEach(path -> delta.putEntityConfig(path, Map.of()));
     loadedPaths.clear();
@@ -65,7 +65,7 @@ public final class QuotaEntityConfigReader {
                                 done))));
   }
 
-  private void readChildren(String parent, ClusterDelta delta, Runnable done) {
+  private void readChildren(String parent, ClusterMetadataDelta delta, Runnable done) {
     children(
         parent,
         names ->
@@ -94,7 +94,7 @@ public final class QuotaEntityConfigReader {
         });
   }
 
-  private void put(ClusterDelta delta, String entityPath, Map<String, String> config) {
+  private void put(ClusterMetadataDelta delta, String entityPath, Map<String, String> config) {
     if (config.isEmpty()) {
       loadedPaths.remove(entityPath);
     } else {

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.zk.store;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkMultiOperation;
-import io.castellan.server.zkclient.ZkResult;
+import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.Create;
@@ -87,7 +87,7 @@ public final class RetryingZkClient {
       String path,
       byte @Nullable [] data,
       CreateMode mode,
-      Consumer<ZkResult<Create.Response>> done) {
+      Consumer<ZkOperationResult<Create.Response>> done) {
     retryOnConnectionLoss(
         callback -> zk.create(path, data, aclPolicy.aclFor(path), mode, callback), done);
   }
@@ -105,11 +105,12 @@ public final class RetryingZkClient {
         ignored -> createAll(paths.subList(1, paths.size()), done));
   }
 
-  public void exists(String path, boolean watch, Consumer<ZkResult<Exists.Response>> done) {
+  public void exists(
+      String path, boolean watch, Consumer<ZkOperationResult<Exists.Response>> done) {
     retryOnConnectionLoss(callback -> zk.exists(path, watch, callback), done);
   }
 
-  public void read(String path, boolean watch, Consumer<ZkResult<GetData.Response>> done) {
+  public void read(String path, boolean watch, Consumer<ZkOperationResult<GetData.Response>> done) {
     retryOnConnectionLoss(callback -> zk.getData(path, watch, callback), done);
   }
 
@@ -123,7 +124,7 @@ public final class RetryingZkClient {
   <T> void readAll(
       Collection<T> items,
       Function<T, String> pathOf,
-      BiConsumer<T, ZkResult<GetData.Response>> action,
+      BiConsumer<T, ZkOperationResult<GetData.Response>> action,
       Runnable done) {
     List<T> list = List.copyOf(items);
     List<List<T>> batches = new ArrayList<>();
@@ -141,7 +142,7 @@ public final class RetryingZkClient {
   private <T> void readBatch(
       List<T> batch,
       Function<T, String> pathOf,
-      BiConsumer<T, ZkResult<GetData.Response>> action,
+      BiConsumer<T, ZkOperationResult<GetData.Response>> action,
       Runnable done) {
     if (batch.size() == 1 || !multiReadSupported) {
       readIndividually(batch, pathOf, action, done);
@@ -169,7 +170,7 @@ public final class RetryingZkClient {
   private <T> void readIndividually(
       List<T> batch,
       Function<T, String> pathOf,
-      BiConsumer<T, ZkResult<GetData.Response>> action,
+      BiConsumer<T, ZkOperationResult<GetData.Response>> action,
       Runnable done) {
     forEach(
         batch,
@@ -185,7 +186,7 @@ public final class RetryingZkClient {
   }
 
   public void write(
-      String path, byte[] data, int version, Consumer<ZkResult<SetData.Response>> done) {
+      String path, byte[] data, int version, Consumer<ZkOperationResult<SetData.Response>> done) {
     retryOnConnectionLoss(callback -> zk.setData(path, data, version, callback), done);
   }
 
@@ -215,7 +216,8 @@ public final class RetryingZkClient {
         });
   }
 
-  public void children(String path, boolean watch, Consumer<ZkResult<GetChildren.Response>> done) {
+  public void children(
+      String path, boolean watch, Consumer<ZkOperationResult<GetChildren.Response>> done) {
     retryOnConnectionLoss(callback -> zk.getChildren(path, watch, callback), done);
   }
 
@@ -228,7 +230,8 @@ public final class RetryingZkClient {
         callback -> zk.delete(path, version, callback), result -> done.accept(result.error()));
   }
 
-  public void multi(List<ZkMultiOperation> writes, Consumer<ZkResult<Multi.Response>> done) {
+  public void multi(
+      List<ZkMultiOperation> writes, Consumer<ZkOperationResult<Multi.Response>> done) {
     retryOnConnectionLoss(callback -> zk.multi(writes, callback), done);
   }
 
@@ -258,7 +261,7 @@ public final class RetryingZkClient {
   }
 
   private <T> void retryOnConnectionLoss(
-      Consumer<Consumer<ZkResult<T>>> operation, Consumer<ZkResult<T>> done) {
+      Consumer<Consumer<ZkOperationResult<T>>> operation, Consumer<ZkOperationResult<T>> done) {
     operation.accept(
         result -> {
           if (result.error() == KeeperError.CONNECTION_LOSS && !closed) {
@@ -273,7 +276,8 @@ public final class RetryingZkClient {
    * Invokes a callback and logs a parse error instead of propagating it. Znodes may hold arbitrary
    * external data, which must not stop the lane.
    */
-  private static <T> void invokeCallback(ZkResult<T> result, Consumer<ZkResult<T>> done) {
+  private static <T> void invokeCallback(
+      ZkOperationResult<T> result, Consumer<ZkOperationResult<T>> done) {
     try {
       done.accept(result);
     } catch (MalformedKafkaZnodeException e) {

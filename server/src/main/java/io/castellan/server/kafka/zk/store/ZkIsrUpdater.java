@@ -6,7 +6,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.partition.AlterPartitionResult;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.replication.core.IsrChange;
-import io.castellan.server.kafka.zk.data.KafkaZnodeVersions;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.data.PartitionListZnodeFormat;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.lane.Lane;
@@ -32,11 +32,11 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
       PartitionListZnodeFormat.ISR_CHANGE_PARENT + "/isr_change_";
 
   private final RetryingZkClient znodes;
-  private final KafkaZnodeVersions format;
+  private final KafkaZnodeSchemaVersions format;
   private final Lane lane;
   private final List<TopicPartition> changed = new ArrayList<>();
 
-  public ZkIsrUpdater(RetryingZkClient znodes, KafkaZnodeVersions format, Lane lane) {
+  public ZkIsrUpdater(RetryingZkClient znodes, KafkaZnodeSchemaVersions format, Lane lane) {
     this.znodes = znodes;
     this.format = format;
     this.lane = lane;

@@ -7,7 +7,7 @@ import io.castellan.server.zk.admin.EnsembleConfigSummary;
 import io.castellan.server.zk.admin.ZkAdminCommandContext;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.request.ZkServerConnectionState;
-import io.castellan.server.zk.request.ZkSessionAttachListener;
+import io.castellan.server.zk.request.ZkSessionConnectionListener;
 import io.castellan.server.zk.session.TrackedZkSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -138,7 +138,7 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
     context
         .clients()
         .setAttachListener(
-            new ZkSessionAttachListener() {
+            new ZkSessionConnectionListener() {
               @Override
               public void onAttached(ZkServerConnectionState client, TrackedZkSession session) {
                 lane.execute(() -> registerConnection(client, session));

@@ -13,7 +13,7 @@ final class CheckWatchesHandler implements ZkReadRequestHandler<CheckWatches.Req
   public CheckWatches.Request decode(JuteReader reader) {
     CheckWatches.Request request = CheckWatches.Request.read(reader);
     // This call throws for an unknown watcher type, so that the request fails as a decoding error.
-    RequestedWatcherType.fromCode(request.type());
+    ZkWatcherType.fromCode(request.type());
     return request;
   }
 
@@ -24,7 +24,7 @@ final class CheckWatchesHandler implements ZkReadRequestHandler<CheckWatches.Req
 
   @Override
   public ZkResponseBody handle(CheckWatches.Request request, ZkServerConnectionState client) {
-    return RequestedWatcherType.fromCode(request.type()).isHeld(request.path(), client)
+    return ZkWatcherType.fromCode(request.type()).isHeld(request.path(), client)
         ? ZkResponseBody.EMPTY
         : ZkResponseBody.error(KeeperError.NO_WATCHER);
   }

@@ -20,7 +20,7 @@ final class CreateZnodeHandler implements ZkWriteRequestHandler<Create.Request> 
 
   @Override
   public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn prepared) {
-    String path = ZkWriteHandlerUtils.singleChange(prepared).path();
+    String path = ZnodeChangeExtractor.singleChange(prepared).path();
     return writer -> writer.writeString(path);
   }
 }

@@ -23,7 +23,7 @@ final class CreateZnodeWithStatHandler implements ZkWriteRequestHandler<Create.R
 
   @Override
   public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn prepared) {
-    ZnodeChange created = ZkWriteHandlerUtils.singleChange(prepared);
+    ZnodeChange created = ZnodeChangeExtractor.singleChange(prepared);
     return writer -> {
       writer.writeString(created.path());
       created.node().writeStat(writer);

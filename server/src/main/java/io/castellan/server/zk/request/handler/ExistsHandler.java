@@ -34,7 +34,7 @@ final class ExistsHandler implements ZkReadRequestHandler<Exists.Request> {
     if (node != null && !client.canRead(node)) {
       return ZkResponseBody.error(KeeperError.NO_AUTH);
     }
-    ZkReadHandlerUtils.watchData(client, path, request.watch());
+    AclCheckingZnodeReader.watchData(client, path, request.watch());
     if (node == null) {
       return ZkResponseBody.error(KeeperError.NO_NODE);
     }

@@ -29,7 +29,7 @@ final class GetAllChildrenNumberHandler
     // When the requested path is the empty string, Apache ZooKeeper counts the root "/" as one of
     // its descendants, so add one.
     int rootAdjustment = request.path().isEmpty() ? 1 : 0;
-    return ZkReadHandlerUtils.readZnode(
+    return AclCheckingZnodeReader.readZnode(
         client,
         request.path(),
         node ->

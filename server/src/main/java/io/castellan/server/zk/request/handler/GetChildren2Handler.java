@@ -23,12 +23,12 @@ final class GetChildren2Handler implements ZkReadRequestHandler<GetChildren2.Req
 
   @Override
   public ZkResponseBody handle(GetChildren2.Request request, ZkServerConnectionState client) {
-    return ZkReadHandlerUtils.readZnode(
+    return AclCheckingZnodeReader.readZnode(
         client,
         request.path(),
         node -> {
           client.countRead(request.path(), 0);
-          ZkReadHandlerUtils.watchChildren(client, request.path(), request.watch());
+          AclCheckingZnodeReader.watchChildren(client, request.path(), request.watch());
           return writer -> {
             writer.writeStrings(node.children().names());
             node.writeStat(writer);

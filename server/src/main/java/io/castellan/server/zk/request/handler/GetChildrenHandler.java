@@ -20,12 +20,12 @@ final class GetChildrenHandler implements ZkReadRequestHandler<GetChildren.Reque
 
   @Override
   public ZkResponseBody handle(GetChildren.Request request, ZkServerConnectionState client) {
-    return ZkReadHandlerUtils.readZnode(
+    return AclCheckingZnodeReader.readZnode(
         client,
         request.path(),
         node -> {
           client.countRead(request.path(), 0);
-          ZkReadHandlerUtils.watchChildren(client, request.path(), request.watch());
+          AclCheckingZnodeReader.watchChildren(client, request.path(), request.watch());
           return writer -> writer.writeStrings(node.children().names());
         });
   }

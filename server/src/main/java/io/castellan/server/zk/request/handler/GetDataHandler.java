@@ -20,12 +20,12 @@ final class GetDataHandler implements ZkReadRequestHandler<GetData.Request> {
 
   @Override
   public ZkResponseBody handle(GetData.Request request, ZkServerConnectionState client) {
-    return ZkReadHandlerUtils.readZnode(
+    return AclCheckingZnodeReader.readZnode(
         client,
         request.path(),
         node -> {
           client.countRead(request.path(), node.dataBytes());
-          ZkReadHandlerUtils.watchData(client, request.path(), request.watch());
+          AclCheckingZnodeReader.watchData(client, request.path(), request.watch());
           return writer -> {
             writer.writeBuffer(node.data());
             node.writeStat(writer);

@@ -24,7 +24,7 @@ final class ReconfigHandler implements ZkWriteRequestHandler<Reconfig.Request> {
 
   @Override
   public ZkResponseBody buildResponse(Reconfig.Request request, PreparedZkTxn prepared) {
-    Znode node = ZkWriteHandlerUtils.singleChange(prepared).node();
+    Znode node = ZnodeChangeExtractor.singleChange(prepared).node();
     return writer -> {
       writer.writeBuffer(node.data());
       node.writeStat(writer);

@@ -13,7 +13,7 @@ final class RemoveWatchesHandler implements ZkReadRequestHandler<RemoveWatches.R
   public RemoveWatches.Request decode(JuteReader reader) {
     RemoveWatches.Request request = RemoveWatches.Request.read(reader);
     // This call throws for an unknown watcher type, so that the request fails as a decoding error.
-    RequestedWatcherType.fromCode(request.type());
+    ZkWatcherType.fromCode(request.type());
     return request;
   }
 
@@ -24,7 +24,7 @@ final class RemoveWatchesHandler implements ZkReadRequestHandler<RemoveWatches.R
 
   @Override
   public ZkResponseBody handle(RemoveWatches.Request request, ZkServerConnectionState client) {
-    return RequestedWatcherType.fromCode(request.type()).remove(request.path(), client)
+    return ZkWatcherType.fromCode(request.type()).remove(request.path(), client)
         ? ZkResponseBody.EMPTY
         : ZkResponseBody.error(KeeperError.NO_WATCHER);
   }

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Outgoing notifications are returned as values. The driver calls {@link #onTimer} at {@link
  * #deadlineMs}. The driver also compares the configs carried by notifications, and restarts the
- * election with a new {@link ZkElectionCandidateState} when a newer config lists different servers.
+ * election with a new {@link FastLeaderElectionCandidate} when a newer config lists different
+ * servers.
  */
 public final class FastLeaderElection {
   /** The deadline value when no timer is pending. */
@@ -31,7 +32,8 @@ public final class FastLeaderElection {
   /** Votes of servers that are FOLLOWING or LEADING, from any round. */
   private final ReceivedVotes outOfElectionVotes = new ReceivedVotes();
 
-  private final NonVoterResponseThrottle nonVoterThrottle = new NonVoterResponseThrottle();
+  private final NonVoterElectionReplyThrottle nonVoterThrottle =
+      new NonVoterElectionReplyThrottle();
 
   /** Voters that could not be reached in this election. */
   private final Set<Long> unreachable = new HashSet<>();
@@ -49,7 +51,7 @@ public final class FastLeaderElection {
   /** The time at which each voter last sent a LOOKING notification. */
   private final Map<Long, Long> lastLookingMs = new HashMap<>();
 
-  private ZkElectionCandidateState candidateState;
+  private FastLeaderElectionCandidate candidateState;
   private Vote ownVote = Vote.NONE;
   private PeerState state = PeerState.LOOKING;
   private Vote vote = Vote.NONE;
@@ -72,7 +74,9 @@ public final class FastLeaderElection {
    *     {@link #lookForLeader}
    */
   public FastLeaderElection(
-      long serverId, ZkElectionCandidateState candidateState, FastLeaderElectionTimeouts timeouts) {
+      long serverId,
+      FastLeaderElectionCandidate candidateState,
+      FastLeaderElectionTimeouts timeouts) {
     this.serverId = serverId;
     this.candidateState = candidateState;
     this.timeouts = timeouts;
@@ -98,7 +102,7 @@ public final class FastLeaderElection {
   }
 
   /** Starts an election. */
-  public FastLeaderElectionOutput lookForLeader(ZkElectionCandidateState newState, long nowMs) {
+  public FastLeaderElectionOutput lookForLeader(FastLeaderElectionCandidate newState, long nowMs) {
     candidateState = newState;
     boolean mayLead = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
     ownVote =
@@ -140,7 +144,7 @@ public final class FastLeaderElection {
   /** Updates the quorum verifier and the config sent in notifications after a reconfig. */
   public void onReconfigured(JointQuorumVerifier quorumVerifier, String config) {
     candidateState =
-        new ZkElectionCandidateState(
+        new FastLeaderElectionCandidate(
             quorumVerifier,
             candidateState.lastZxid(),
             candidateState.currentEpoch(),
@@ -154,7 +158,8 @@ public final class FastLeaderElection {
    *
    * @param newState this server's current state
    */
-  public FastLeaderElectionOutput designateLeader(ZkElectionCandidateState newState, long leader) {
+  public FastLeaderElectionOutput designateLeader(
+      FastLeaderElectionCandidate newState, long leader) {
     candidateState = newState;
     ownVote = Vote.NONE;
     return output(

@@ -75,11 +75,12 @@ final class ControllerIsrAndReassignmentTest {
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicStateFromZk(
+            new TopicAssignmentAndPartitionStates(
                 "t",
                 new TopicZnode(new TreeMap<>(Map.of(0, Assignment.of(List.of(1, 2)))), null),
                 0,
-                Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1), 12)))),
+                Map.of(
+                    0, new TopicAssignmentAndPartitionStates.VersionedState(state(1, 5, 1), 12)))),
         Set.of());
     assertEquals(ErrorCode.NOT_CONTROLLER, isrChangeError(1, 5, 12, 1, 2));
     controller.onTopicWritten("t", 1);
@@ -105,7 +106,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     lastOutput =
         controller.onIsrChangeNotification(
-            T0, new TopicStateFromZk.VersionedState(state(1, 5, 1, 2), 13));
+            T0, new TopicAssignmentAndPartitionStates.VersionedState(state(1, 5, 1, 2), 13));
     assertTrue(lastOutput.leaderAndIsrUpdates().isEmpty());
     assertEquals(List.of(1, 2), publishedPartition().isr());
   }
@@ -178,7 +179,8 @@ final class ControllerIsrAndReassignmentTest {
         controller
             .onNewTopics(
                 List.of(
-                    new TopicStateFromZk("u", topic(Assignment.of(List.of(1, 2))), 0, Map.of())))
+                    new TopicAssignmentAndPartitionStates(
+                        "u", topic(Assignment.of(List.of(1, 2))), 0, Map.of())))
             .writes());
   }
 
@@ -299,11 +301,14 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2, 3),
             List.of(
-                new TopicStateFromZk(
+                new TopicAssignmentAndPartitionStates(
                     "t",
                     topic(Assignment.of(List.of(1, 2))),
                     3,
-                    Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1, 2, 3), 12)))),
+                    Map.of(
+                        0,
+                        new TopicAssignmentAndPartitionStates.VersionedState(
+                            state(1, 5, 1, 2, 3), 12)))),
             Set.of());
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
@@ -356,10 +361,12 @@ final class ControllerIsrAndReassignmentTest {
   @Test
   void rejectsCancellationThatWouldDeleteAllIsrMembers() {
     Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3, 2), List.of(1));
-    TopicStateFromZk.VersionedState state = new TopicStateFromZk.VersionedState(state(3, 5, 3), 12);
+    TopicAssignmentAndPartitionStates.VersionedState state =
+        new TopicAssignmentAndPartitionStates.VersionedState(state(3, 5, 3), 12);
     controller.start(
         brokers(2, 3, 4),
-        List.of(new TopicStateFromZk("t", topic(reassigning), 3, Map.of(0, state))),
+        List.of(
+            new TopicAssignmentAndPartitionStates("t", topic(reassigning), 3, Map.of(0, state))),
         Set.of());
     for (@Nullable List<Integer> target : Arrays.asList(null, List.of(4), List.of(2))) {
       assertEquals(
@@ -469,7 +476,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
     controller.onIsrChangeNotification(
-        T0, new TopicStateFromZk.VersionedState(state(1, 6, 1, 4), 14));
+        T0, new TopicAssignmentAndPartitionStates.VersionedState(state(1, 6, 1, 4), 14));
     controller.onElection(ElectionType.PREFERRED, List.of(T0));
     controller.onStateWritten(T0, 15);
     controller.onReassignment(T0, null);
@@ -477,7 +484,8 @@ final class ControllerIsrAndReassignmentTest {
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 15)), lastOutput.writes());
     lastOutput =
-        controller.onStateConflict(T0, new TopicStateFromZk.VersionedState(state(4, 7, 4), 16));
+        controller.onStateConflict(
+            T0, new TopicAssignmentAndPartitionStates.VersionedState(state(4, 7, 4), 16));
     assertEquals(List.of(), lastOutput.stopReplicas());
     assertEquals(
         List.of(
@@ -497,7 +505,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicStateFromZk(
+            new TopicAssignmentAndPartitionStates(
                 "t",
                 new TopicZnode(new TreeMap<>(Map.of(0, onBroker1, 1, onBroker1)), ID),
                 0,
@@ -524,11 +532,14 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicStateFromZk(
+                new TopicAssignmentAndPartitionStates(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1, 2), 12)))),
+                    Map.of(
+                        0,
+                        new TopicAssignmentAndPartitionStates.VersionedState(
+                            state(1, 5, 1, 2), 12)))),
             Set.of());
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
@@ -542,11 +553,13 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicStateFromZk(
+                new TopicAssignmentAndPartitionStates(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(0, new TopicStateFromZk.VersionedState(state(1, 5, 1), 12)))),
+                    Map.of(
+                        0,
+                        new TopicAssignmentAndPartitionStates.VersionedState(state(1, 5, 1), 12)))),
             Set.of());
     assertEquals(
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
@@ -628,11 +641,11 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers,
             List.of(
-                new TopicStateFromZk(
+                new TopicAssignmentAndPartitionStates(
                     "t",
                     topic(Assignment.of(replicas)),
                     0,
-                    Map.of(0, new TopicStateFromZk.VersionedState(state, 12)))),
+                    Map.of(0, new TopicAssignmentAndPartitionStates.VersionedState(state, 12)))),
             Set.of());
     assertEquals(List.of(), lastOutput.writes());
   }

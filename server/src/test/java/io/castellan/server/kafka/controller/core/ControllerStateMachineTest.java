@@ -113,7 +113,7 @@ final class ControllerStateMachineTest {
   @Test
   void assignsMissingTopicIdBeforeNotifyingBrokers() {
     start(brokers(1), List.of());
-    TopicStateFromZk old = topic("t", null, Map.of(0, List.of(1)));
+    TopicAssignmentAndPartitionStates old = topic("t", null, Map.of(0, List.of(1)));
     ControllerEventEffects output = applyToImage(controller.onNewTopics(List.of(old)));
     assertEquals(
         List.of(
@@ -140,7 +140,8 @@ final class ControllerStateMachineTest {
 
   @Test
   void newControllerSendsExistingPartitionStatesWithoutWritingToZooKeeper() {
-    TopicStateFromZk existing = topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
+    TopicAssignmentAndPartitionStates existing =
+        topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
     ControllerEventEffects output = start(brokers(1, 2), List.of(existing));
     assertTrue(output.writes().isEmpty());
     LeaderAndIsrUpdate update = firstUpdate(output, 2);
@@ -163,14 +164,16 @@ final class ControllerStateMachineTest {
 
   @Test
   void brokerFailureWritesLeaderElectionsBeforeIsrShrinksOfOtherPartitions() {
-    TopicStateFromZk topic =
+    TopicAssignmentAndPartitionStates topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
-    Map<Integer, TopicStateFromZk.VersionedState> states = new TreeMap<>();
+    Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new TreeMap<>();
     for (int partition = 0; partition < 3; partition++) {
       PartitionStateZnode state = state(partition == 1 ? 2 : 1, 5, 1, 2);
-      states.put(partition, new TopicStateFromZk.VersionedState(state, 12));
+      states.put(partition, new TopicAssignmentAndPartitionStates.VersionedState(state, 12));
     }
-    start(brokers(1, 2), List.of(new TopicStateFromZk("t", topic.znode(), 0, states)));
+    start(
+        brokers(1, 2),
+        List.of(new TopicAssignmentAndPartitionStates("t", topic.znode(), 0, states)));
     assertEquals(
         List.of(1, 0, 2),
         applyToImage(controller.onBrokersChanged(brokers(1))).writes().stream()
@@ -334,7 +337,8 @@ final class ControllerStateMachineTest {
 
   private ControllerEventEffects conflict(PartitionStateZnode found, int version) {
     return applyToImage(
-        controller.onStateConflict(T0, new TopicStateFromZk.VersionedState(found, version)));
+        controller.onStateConflict(
+            T0, new TopicAssignmentAndPartitionStates.VersionedState(found, version)));
   }
 
   @Test
@@ -412,7 +416,8 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
     ControllerEventEffects output =
         applyToImage(
-            controller.onStateConflict(T0, new TopicStateFromZk.VersionedState(state(2, 3, 2), 4)));
+            controller.onStateConflict(
+                T0, new TopicAssignmentAndPartitionStates.VersionedState(state(2, 3, 2), 4)));
     assertEquals(4, firstUpdate(output, 1).partitionEpoch());
     assertEquals(2, leader(T0));
     assertTrue(output.writes().isEmpty());
@@ -488,7 +493,8 @@ final class ControllerStateMachineTest {
    */
   @Test
   void newControllerOmitsPartlyDeletedTopicFromClusterMetadata() {
-    TopicStateFromZk partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
+    TopicAssignmentAndPartitionStates partlyDeleted =
+        topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
     ControllerEventEffects output =
         applyToImage(controller.start(brokers(1, 2), List.of(partlyDeleted), Set.of("t")));
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
@@ -564,7 +570,7 @@ final class ControllerStateMachineTest {
   }
 
   private ControllerEventEffects start(
-      Map<Integer, BrokerImage> brokers, List<TopicStateFromZk> topics) {
+      Map<Integer, BrokerImage> brokers, List<TopicAssignmentAndPartitionStates> topics) {
     return applyToImage(controller.start(brokers, topics, Set.of()));
   }
 
@@ -595,17 +601,21 @@ final class ControllerStateMachineTest {
     return new PartitionStateZnode(EPOCH, leader, leaderEpoch, List.of(isr), false);
   }
 
-  private static TopicStateFromZk topic(
+  private static TopicAssignmentAndPartitionStates topic(
       String name, @Nullable Uuid id, Map<Integer, List<Integer>> replicas) {
     Map<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
     replicas.forEach((n, ids) -> partitions.put(n, TopicZnode.Assignment.of(ids)));
-    return new TopicStateFromZk(name, new TopicZnode(new TreeMap<>(partitions), id), 0, Map.of());
+    return new TopicAssignmentAndPartitionStates(
+        name, new TopicZnode(new TreeMap<>(partitions), id), 0, Map.of());
   }
 
-  private static TopicStateFromZk topicWithState(
+  private static TopicAssignmentAndPartitionStates topicWithState(
       String name, List<Integer> replicas, PartitionStateZnode state, int version) {
-    TopicStateFromZk topic = topic(name, ID, Map.of(0, replicas));
-    return new TopicStateFromZk(
-        name, topic.znode(), 0, Map.of(0, new TopicStateFromZk.VersionedState(state, version)));
+    TopicAssignmentAndPartitionStates topic = topic(name, ID, Map.of(0, replicas));
+    return new TopicAssignmentAndPartitionStates(
+        name,
+        topic.znode(),
+        0,
+        Map.of(0, new TopicAssignmentAndPartitionStates.VersionedState(state, version)));
   }
 }

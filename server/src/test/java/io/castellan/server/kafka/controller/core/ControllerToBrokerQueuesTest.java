@@ -88,14 +88,15 @@ final class ControllerToBrokerQueuesTest {
   }
 
   /** Returns a topic with replicas on all three brokers, led by broker 1. */
-  private static TopicStateFromZk topic() {
+  private static TopicAssignmentAndPartitionStates topic() {
     TreeMap<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
-    Map<Integer, TopicStateFromZk.VersionedState> states = new HashMap<>();
+    Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new HashMap<>();
     PartitionStateZnode state = new PartitionStateZnode(6, 1, 5, List.of(1), false);
     for (int i = 0; i < PARTITIONS; i++) {
       partitions.put(i, TopicZnode.Assignment.of(List.of(1, 2, 3)));
-      states.put(i, new TopicStateFromZk.VersionedState(state, 12));
+      states.put(i, new TopicAssignmentAndPartitionStates.VersionedState(state, 12));
     }
-    return new TopicStateFromZk("t", new TopicZnode(partitions, new Uuid(1, 2)), 0, states);
+    return new TopicAssignmentAndPartitionStates(
+        "t", new TopicZnode(partitions, new Uuid(1, 2)), 0, states);
   }
 }

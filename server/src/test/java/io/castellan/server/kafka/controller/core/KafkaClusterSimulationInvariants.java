@@ -22,7 +22,7 @@ final class KafkaClusterSimulationInvariants {
   void onState(
       TopicPartition partition,
       TopicZnode.@Nullable Assignment assignment,
-      TopicStateFromZk.@Nullable VersionedState before,
+      TopicAssignmentAndPartitionStates.@Nullable VersionedState before,
       PartitionStateZnode state) {
     check(assignment != null, partition + " has a state but no topic");
     check(!state.isr().isEmpty(), partition + " has an empty ISR");

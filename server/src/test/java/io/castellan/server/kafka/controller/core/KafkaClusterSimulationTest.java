@@ -37,7 +37,7 @@ final class KafkaClusterSimulationTest {
   void losesNoAcknowledgedRecordsAndConverges() {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try {
-        new SimulatedCluster(seed, KafkaClusterSimulationBug.NONE).run();
+        new SimulatedCluster(seed, InjectedKafkaClusterBug.NONE).run();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
@@ -52,7 +52,7 @@ final class KafkaClusterSimulationTest {
   void replicasConvergeAfterClusterWidePowerLoss() {
     for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try {
-        new SimulatedCluster(seed, KafkaClusterSimulationBug.NONE).runWithPowerOutages();
+        new SimulatedCluster(seed, InjectedKafkaClusterBug.NONE).runWithPowerOutages();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
@@ -66,7 +66,7 @@ final class KafkaClusterSimulationTest {
    */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsEachInjectedBug(KafkaClusterSimulationBug injectedBug) {
+  void simulationDetectsEachInjectedBug(InjectedKafkaClusterBug injectedBug) {
     Throwable failure = null;
     for (long seed = 1; seed <= 40L * SEEDS && failure == null; seed++) {
       try {
@@ -87,7 +87,7 @@ final class KafkaClusterSimulationTest {
     private final List<SimulatedPartitionConsumer> consumers = new ArrayList<>();
     private int createdTopicCount;
 
-    SimulatedCluster(long seed, KafkaClusterSimulationBug injectedBug) {
+    SimulatedCluster(long seed, InjectedKafkaClusterBug injectedBug) {
       scheduler = new SimulationEventScheduler(seed, injectedBug);
       zooKeeper = new SimulatedZkMetadataStore(scheduler, new KafkaClusterSimulationInvariants());
       for (int id = 1; id <= BROKERS; id++) {
@@ -174,7 +174,7 @@ final class KafkaClusterSimulationTest {
     private void cutPower(SimulatedBroker victim) {
       if (brokers.values().stream().noneMatch(SimulatedBroker::hasPossibleDataLoss)
           && zooKeeper.states.values().stream()
-              .map(TopicStateFromZk.VersionedState::state)
+              .map(TopicAssignmentAndPartitionStates.VersionedState::state)
               .allMatch(state -> hasOtherSafeReplica(state, victim.id))) {
         victim.losePower();
         scheduler.schedule(1, 600, victim::start);
@@ -287,19 +287,20 @@ final class KafkaClusterSimulationTest {
     }
 
     private @Nullable SimulatedPartitionReplica leaderOf(TopicPartition partition) {
-      TopicStateFromZk.VersionedState stored = zooKeeper.states.get(partition);
+      TopicAssignmentAndPartitionStates.VersionedState stored = zooKeeper.states.get(partition);
       SimulatedBroker leader = stored == null ? null : brokers.get(stored.state().leader());
       return leader == null ? null : leader.replicas().get(partition);
     }
 
-    private void assertConverged(String name, TopicStateFromZk topic) {
+    private void assertConverged(String name, TopicAssignmentAndPartitionStates topic) {
       topic
           .znode()
           .partitions()
           .forEach(
               (number, assignment) -> {
                 TopicPartition partition = new TopicPartition(name, number);
-                TopicStateFromZk.VersionedState stored = zooKeeper.states.get(partition);
+                TopicAssignmentAndPartitionStates.VersionedState stored =
+                    zooKeeper.states.get(partition);
                 PartitionStateZnode state =
                     requireNonNull(stored, partition + " never had a leader").state();
                 check(

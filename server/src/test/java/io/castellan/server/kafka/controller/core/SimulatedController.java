@@ -56,13 +56,15 @@ final class SimulatedController {
                 epoch,
                 true,
                 true,
-                topic -> scheduler.injectedBug == KafkaClusterSimulationBug.UNCLEAN_ELECTION,
+                topic -> scheduler.injectedBug == InjectedKafkaClusterBug.UNCLEAN_ELECTION,
                 (topic, replicas) -> SimulatedPartitionReplica.MIN_ISR,
                 () -> new Uuid(5, zooKeeper.nextZxid())));
   }
 
   private record ClusterSnapshot(
-      Map<Integer, BrokerImage> brokers, List<TopicStateFromZk> topics, Set<String> deletions) {}
+      Map<Integer, BrokerImage> brokers,
+      List<TopicAssignmentAndPartitionStates> topics,
+      Set<String> deletions) {}
 
   void start() {
     session.call(
@@ -116,7 +118,7 @@ final class SimulatedController {
     session.call(
         () -> zooKeeper.read(zooKeeper.topicNames()),
         topics -> {
-          List<TopicStateFromZk> newTopics = new ArrayList<>(topics);
+          List<TopicAssignmentAndPartitionStates> newTopics = new ArrayList<>(topics);
           newTopics.removeIf(topic -> stateMachine.knowsTopic(topic.name()));
           execute(stateMachine.onNewTopics(newTopics));
           onEvent("deletions");
@@ -285,7 +287,7 @@ final class SimulatedController {
   }
 
   private void setStates(List<ControllerZnodeWrite.SetState> sets) {
-    if (scheduler.injectedBug == KafkaClusterSimulationBug.NOTIFIES_BEFORE_WRITE) {
+    if (scheduler.injectedBug == InjectedKafkaClusterBug.NOTIFIES_BEFORE_WRITE) {
       Map<TopicPartition, Integer> versions = new HashMap<>();
       sets.forEach(set -> versions.put(set.topicPartition(), set.version() + 1));
       fencedWrite(() -> zooKeeper.write(sets), ignored -> {});
@@ -345,7 +347,7 @@ final class SimulatedController {
     session.call(
         () ->
             zooKeeper.controllerEpoch == epoch
-                    || scheduler.injectedBug == KafkaClusterSimulationBug.UNFENCED_CONTROLLER_WRITES
+                    || scheduler.injectedBug == InjectedKafkaClusterBug.UNFENCED_CONTROLLER_WRITES
                 ? new Object[] {checkedWrite(write)}
                 : new Object[0],
         result -> {

@@ -6,7 +6,7 @@ import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.InMemoryReplicaLog;
 import io.castellan.server.kafka.replication.core.InitialLeaderPartitionState;
 import io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker;
-import io.castellan.server.kafka.replication.core.IsrEligibility;
+import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +45,7 @@ final class SimulatedPartitionReplica {
   SimulatedPartitionReplica(int brokerId, Uuid topicId) {
     this.topicId = topicId;
     this.isrTracker =
-        new IsrAndHighWatermarkTracker(brokerId, LAG_LIMIT_MS, IsrEligibility.ALLOW_ALL);
+        new IsrAndHighWatermarkTracker(brokerId, LAG_LIMIT_MS, IsrEligibilityChecker.ALLOW_ALL);
   }
 
   void flush() {
@@ -106,9 +106,9 @@ final class SimulatedPartitionReplica {
    * higher end offset (KIP-207).
    */
   @Nullable Long reportedEndOffset(
-      SimulatedConsumerIsolationLevel isolation, KafkaClusterSimulationBug injectedBug) {
+      SimulatedConsumerIsolationLevel isolation, InjectedKafkaClusterBug injectedBug) {
     return log.highWatermark() < epochStartOffset
-            && injectedBug != KafkaClusterSimulationBug.REPORTS_END_OFFSET_TOO_EARLY
+            && injectedBug != InjectedKafkaClusterBug.REPORTS_END_OFFSET_TOO_EARLY
         ? null
         : isolation.readableEndOffset(log, injectedBug);
   }

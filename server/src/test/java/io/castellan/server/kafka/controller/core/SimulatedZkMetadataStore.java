@@ -20,8 +20,9 @@ final class SimulatedZkMetadataStore {
   final SimulationEventScheduler scheduler;
   final KafkaClusterSimulationInvariants invariants;
   final Map<Integer, BrokerImage> brokers = new TreeMap<>();
-  final Map<String, TopicStateFromZk> topics = new TreeMap<>();
-  final Map<TopicPartition, TopicStateFromZk.VersionedState> states = new HashMap<>();
+  final Map<String, TopicAssignmentAndPartitionStates> topics = new TreeMap<>();
+  final Map<TopicPartition, TopicAssignmentAndPartitionStates.VersionedState> states =
+      new HashMap<>();
   final Set<String> deleteRequests = new TreeSet<>();
   int controllerEpoch;
   int controller = -1;
@@ -140,7 +141,7 @@ final class SimulatedZkMetadataStore {
    */
   Map<TopicPartition, Integer> write(List<ControllerZnodeWrite.SetState> sets) {
     for (ControllerZnodeWrite.SetState set : sets) {
-      TopicStateFromZk.VersionedState existing = states.get(set.topicPartition());
+      TopicAssignmentAndPartitionStates.VersionedState existing = states.get(set.topicPartition());
       if (existing == null || existing.version() != set.version()) {
         return Map.of();
       }
@@ -162,29 +163,30 @@ final class SimulatedZkMetadataStore {
   }
 
   private void put(TopicPartition partition, PartitionStateZnode state, int version) {
-    TopicStateFromZk topic = topics.get(partition.topic());
+    TopicAssignmentAndPartitionStates topic = topics.get(partition.topic());
     invariants.onState(
         partition,
         topic == null ? null : topic.znode().partitions().get(partition.partition()),
         states.get(partition),
         state);
-    states.put(partition, new TopicStateFromZk.VersionedState(state, version));
+    states.put(partition, new TopicAssignmentAndPartitionStates.VersionedState(state, version));
     scheduler.trace(partition + " is " + state + " version " + version);
   }
 
   int setTopic(String name, TopicZnode znode, int version) {
-    TopicStateFromZk existing = topics.get(name);
+    TopicAssignmentAndPartitionStates existing = topics.get(name);
     if (existing == null || existing.version() != version) {
       return -1;
     }
-    topics.put(name, new TopicStateFromZk(name, znode, version + 1, Map.of()));
+    topics.put(name, new TopicAssignmentAndPartitionStates(name, znode, version + 1, Map.of()));
     notifyWatchers(name);
     return version + 1;
   }
 
   /** Creates a topic and returns true, or returns false if it exists. */
   boolean createTopic(String name, TopicZnode znode) {
-    if (topics.putIfAbsent(name, new TopicStateFromZk(name, znode, 0, Map.of())) != null) {
+    if (topics.putIfAbsent(name, new TopicAssignmentAndPartitionStates(name, znode, 0, Map.of()))
+        != null) {
       return false;
     }
     scheduler.trace("topic " + name + " is " + znode);
@@ -200,19 +202,23 @@ final class SimulatedZkMetadataStore {
     notifyWatchers("topics");
   }
 
-  List<TopicStateFromZk> read(Set<String> names) {
-    List<TopicStateFromZk> found = new ArrayList<>();
+  List<TopicAssignmentAndPartitionStates> read(Set<String> names) {
+    List<TopicAssignmentAndPartitionStates> found = new ArrayList<>();
     for (String name : names) {
-      TopicStateFromZk topic = topics.get(name);
+      TopicAssignmentAndPartitionStates topic = topics.get(name);
       if (topic != null) {
-        Map<Integer, TopicStateFromZk.VersionedState> partitionStates = new HashMap<>();
+        Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> partitionStates =
+            new HashMap<>();
         for (int partition : topic.znode().partitions().keySet()) {
-          TopicStateFromZk.VersionedState state = states.get(new TopicPartition(name, partition));
+          TopicAssignmentAndPartitionStates.VersionedState state =
+              states.get(new TopicPartition(name, partition));
           if (state != null) {
             partitionStates.put(partition, state);
           }
         }
-        found.add(new TopicStateFromZk(name, topic.znode(), topic.version(), partitionStates));
+        found.add(
+            new TopicAssignmentAndPartitionStates(
+                name, topic.znode(), topic.version(), partitionStates));
       }
     }
     return found;

@@ -12,7 +12,7 @@ final class SimulationEventScheduler {
   private static final @Nullable String TRACE = System.getProperty("castellan.simulation.trace");
 
   final Random random;
-  final KafkaClusterSimulationBug injectedBug;
+  final InjectedKafkaClusterBug injectedBug;
 
   /** Set when producers stop sending. */
   boolean producersStopped;
@@ -30,7 +30,7 @@ final class SimulationEventScheduler {
     }
   }
 
-  SimulationEventScheduler(long seed, KafkaClusterSimulationBug injectedBug) {
+  SimulationEventScheduler(long seed, InjectedKafkaClusterBug injectedBug) {
     random = new Random(seed);
     this.injectedBug = injectedBug;
   }

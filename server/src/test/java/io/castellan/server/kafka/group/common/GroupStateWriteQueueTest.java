@@ -3,8 +3,8 @@ package io.castellan.server.kafka.group.common;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 class GroupStateWriteQueueTest {
   private final GroupStateWriteQueue writeQueue =
       new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {});
-  private final LogBackedGroupStateMap<String, String> table =
-      new LogBackedGroupStateMap<>(
+  private final GroupCoordinatorRecordMap<String, String> table =
+      new GroupCoordinatorRecordMap<>(
           writeQueue,
           (key, value) -> new CoordinatorRecord(bytes(key), value == null ? null : bytes(value)));
-  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
   private final List<String> responsesSeen = new ArrayList<>();
 
   @Test
@@ -71,27 +71,27 @@ class GroupStateWriteQueueTest {
           }
 
           @Override
-          public void respond(long nowMs, CoordinatorEffects responses) {
+          public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
             responses.respond(responsesSeen::add, name);
           }
 
           @Override
-          public void reject(ErrorCode error, CoordinatorEffects out) {
+          public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
             out.respond(responsesSeen::add, name + ": " + error);
           }
         };
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     writeQueue.submit(operation, 0, out);
     applyEffects(out);
   }
 
   private void completeAppend(ErrorCode outcome) {
-    CoordinatorEffects next = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     appends.remove().whenCommitted().onCommitted(outcome, 0, next);
     applyEffects(next);
   }
 
-  private void applyEffects(CoordinatorEffects out) {
+  private void applyEffects(CoordinatorRecordsAndResponses out) {
     out.responses().forEach(Runnable::run);
     appends.addAll(out.appends());
   }

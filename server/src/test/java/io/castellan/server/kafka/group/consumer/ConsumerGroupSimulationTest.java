@@ -40,19 +40,19 @@ class ConsumerGroupSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void partitionsNeverHaveTwoOwnersAndAllGetAssigned(long seed) {
-    runSimulation(seed, ConsumerGroupSimulationBug.NONE, false);
+    runSimulation(seed, InjectedConsumerGroupBug.NONE, false);
   }
 
   /** Members of both protocols join and leave, which upgrades and downgrades the group. */
   @ParameterizedTest
   @MethodSource("mixedSeeds")
   void partitionsNeverHaveTwoOwnersDuringProtocolMigration(long seed) {
-    runSimulation(seed, ConsumerGroupSimulationBug.NONE, true);
+    runSimulation(seed, InjectedConsumerGroupBug.NONE, true);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(ConsumerGroupSimulationBug injectedBug) {
+  void simulationDetectsInjectedBug(InjectedConsumerGroupBug injectedBug) {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -63,7 +63,7 @@ class ConsumerGroupSimulationTest {
   }
 
   private static void runSimulation(
-      long seed, ConsumerGroupSimulationBug injectedBug, boolean mixed) {
+      long seed, InjectedConsumerGroupBug injectedBug, boolean mixed) {
     ConsumerGroupSimulator simulator = new ConsumerGroupSimulator(seed, injectedBug);
     List<SimulatedGroupConsumer> members = new ArrayList<>();
     int number = 0;

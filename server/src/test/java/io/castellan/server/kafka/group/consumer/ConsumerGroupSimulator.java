@@ -9,8 +9,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
@@ -28,8 +28,8 @@ import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.netty.buffer.Unpooled;
@@ -59,7 +59,7 @@ final class ConsumerGroupSimulator {
   static final int HEARTBEAT_MS = 5_000;
 
   final Random random;
-  final ConsumerGroupSimulationBug injectedBug;
+  final InjectedConsumerGroupBug injectedBug;
   long nowMs = 1_000_000;
 
   /**
@@ -86,7 +86,7 @@ final class ConsumerGroupSimulator {
   /** The compacted log: the last record of each key, in log order. */
   private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
 
-  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
   private final List<Runnable> pendingResolutions = new ArrayList<>();
   private ClusterImage image = ClusterImage.empty("c");
 
@@ -111,12 +111,12 @@ final class ConsumerGroupSimulator {
 
   private GroupCoordinatorShard shard;
 
-  ConsumerGroupSimulator(long seed, ConsumerGroupSimulationBug injectedBug) {
+  ConsumerGroupSimulator(long seed, InjectedConsumerGroupBug injectedBug) {
     this.random = new Random(seed);
     this.injectedBug = injectedBug;
     setPartitionCount("a", 4);
     setPartitionCount("b", 3);
-    this.shard = load(new CoordinatorEffects());
+    this.shard = load(new CoordinatorRecordsAndResponses());
   }
 
   /** Restarts the coordinator on a broker that has not yet received topic metadata. */
@@ -135,7 +135,7 @@ final class ConsumerGroupSimulator {
   }
 
   void setPartitionCount(String topic, int partitionCount) {
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.putTopic(
         new TopicImage(
             topic,
@@ -146,7 +146,7 @@ final class ConsumerGroupSimulator {
     image = image.apply(delta);
   }
 
-  private GroupCoordinatorShard load(CoordinatorEffects out) {
+  private GroupCoordinatorShard load(CoordinatorRecordsAndResponses out) {
     GroupCoordinatorShard fresh = newShard();
     for (CoordinatorRecord record : log.values()) {
       byte[] value = record.value();
@@ -213,11 +213,11 @@ final class ConsumerGroupSimulator {
 
   /** An action on the consumer group. */
   interface GroupAction {
-    void run(ConsumerGroup group, CoordinatorEffects out);
+    void run(ConsumerGroup group, CoordinatorRecordsAndResponses out);
   }
 
   void withGroup(GroupAction action, boolean createIfAbsent) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.withGroup(
         GROUP,
         GroupKind.CONSUMER,
@@ -231,8 +231,8 @@ final class ConsumerGroupSimulator {
   }
 
   /** Runs an action directly on the shard, for example a classic protocol request. */
-  void withShard(BiConsumer<GroupCoordinatorShard, CoordinatorEffects> action) {
-    CoordinatorEffects out = new CoordinatorEffects();
+  void withShard(BiConsumer<GroupCoordinatorShard, CoordinatorRecordsAndResponses> action) {
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     action.accept(shard, out);
     applyEffects(out);
   }
@@ -265,12 +265,13 @@ final class ConsumerGroupSimulator {
                 out));
   }
 
-  private void applyEffects(CoordinatorEffects out) {
+  private void applyEffects(CoordinatorRecordsAndResponses out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorEffects.Append append : out.appends()) {
-      if (injectedBug == ConsumerGroupSimulationBug.RESPOND_BEFORE_COMMIT) {
+    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+      if (injectedBug == InjectedConsumerGroupBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
-            new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
+            new CoordinatorRecordsAndResponses.Append(
+                append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
       } else {
         appends.add(append);
@@ -278,8 +279,8 @@ final class ConsumerGroupSimulator {
     }
   }
 
-  private void completeAppend(CoordinatorEffects.Append append, ErrorCode error) {
-    CoordinatorEffects next = new CoordinatorEffects();
+  private void completeAppend(CoordinatorRecordsAndResponses.Append append, ErrorCode error) {
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     append.whenCommitted().onCommitted(error, nowMs, next);
     applyEffects(next);
   }
@@ -292,7 +293,7 @@ final class ConsumerGroupSimulator {
     nowMs += random.nextInt(300);
     int roll =
         random.nextInt(
-            faultsDisabled ? 90 : injectedBug == ConsumerGroupSimulationBug.NONE ? 100 : 120);
+            faultsDisabled ? 90 : injectedBug == InjectedConsumerGroupBug.NONE ? 100 : 120);
     if (roll < 60) {
       completeNextAppend();
     } else if (roll < 80) {
@@ -321,7 +322,7 @@ final class ConsumerGroupSimulator {
   }
 
   private void completeNextAppend() {
-    CoordinatorEffects.Append append = appends.poll();
+    CoordinatorRecordsAndResponses.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -343,7 +344,7 @@ final class ConsumerGroupSimulator {
 
   private void store(CoordinatorRecord record) {
     CoordinatorRecord stored =
-        injectedBug == ConsumerGroupSimulationBug.DROP_PENDING_REVOCATIONS
+        injectedBug == InjectedConsumerGroupBug.DROP_PENDING_REVOCATIONS
             ? withoutRevocations(record)
             : record;
     Bytes key = Bytes.wrap(stored.key());
@@ -378,18 +379,18 @@ final class ConsumerGroupSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   void failOver() {
     int stored = random.nextInt(appends.size() + 1);
-    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
     inFlight.subList(0, stored).forEach(append -> append.records().forEach(this::store));
-    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    for (CoordinatorEffects.Append append : inFlight) {
-      CoordinatorEffects next = new CoordinatorEffects();
+    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
+      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       next.responses().forEach(Runnable::run);
     }
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard = load(out);
     hasUnacknowledgedOffsets = false;
     applyEffects(out);
@@ -423,11 +424,11 @@ final class ConsumerGroupSimulator {
    * change.
    */
   void checkReplay() {
-    if (!written || !appends.isEmpty() || injectedBug != ConsumerGroupSimulationBug.NONE) {
+    if (!written || !appends.isEmpty() || injectedBug != InjectedConsumerGroupBug.NONE) {
       return;
     }
     written = false;
-    GroupCoordinatorShard reloaded = load(new CoordinatorEffects());
+    GroupCoordinatorShard reloaded = load(new CoordinatorRecordsAndResponses());
     Group current = anyGroup();
     if (current instanceof ConsumerGroup group && group.isConsistentWithLog()) {
       assertEquals(

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the errors returned for offset commits with a wrong member epoch. */
 class ConsumerOffsetEpochValidatorTest {
   private final ConsumerGroupSimulator simulator =
-      new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
+      new ConsumerGroupSimulator(1, InjectedConsumerGroupBug.NONE);
 
   /**
    * Older request versions get ILLEGAL_GENERATION, because a producer treats error codes that it

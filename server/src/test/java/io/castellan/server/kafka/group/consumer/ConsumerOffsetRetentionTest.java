@@ -12,7 +12,7 @@ class ConsumerOffsetRetentionTest {
   private static final int COMMITTED_MS = 5;
 
   private final ConsumerGroupSimulator simulator =
-      new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
+      new ConsumerGroupSimulator(1, InjectedConsumerGroupBug.NONE);
 
   @Test
   void retentionStartsWhenLastMemberLeaves() {

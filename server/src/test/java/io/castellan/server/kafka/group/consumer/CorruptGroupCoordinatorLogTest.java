@@ -3,9 +3,9 @@ package io.castellan.server.kafka.group.consumer;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
@@ -39,7 +39,7 @@ class CorruptGroupCoordinatorLogTest {
     for (int seed = 0; seed < LOGS; seed++) {
       Random random = new Random(seed);
       ConsumerGroupSimulator simulator =
-          new ConsumerGroupSimulator(seed, ConsumerGroupSimulationBug.NONE);
+          new ConsumerGroupSimulator(seed, InjectedConsumerGroupBug.NONE);
       GroupCoordinatorShard shard = simulator.newShard();
       for (CoordinatorRecord record :
           CoordinatorLogCorruptor.corrupt(logs.get(seed % logs.size()), random)) {
@@ -64,7 +64,7 @@ class CorruptGroupCoordinatorLogTest {
   /** Returns the compacted log of a group that had both classic and consumer protocol members. */
   private static List<CoordinatorRecord> simulatedLog(long seed) {
     ConsumerGroupSimulator simulator =
-        new ConsumerGroupSimulator(seed, ConsumerGroupSimulationBug.NONE);
+        new ConsumerGroupSimulator(seed, InjectedConsumerGroupBug.NONE);
     List<SimulatedGroupConsumer> members = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       members.add(
@@ -85,8 +85,8 @@ class CorruptGroupCoordinatorLogTest {
 
   /** Sends every kind of request to every group while time advances. */
   private void exercise(GroupCoordinatorShard shard, long startMs) {
-    ArrayDeque<CoordinatorEffects> pendingEffects = new ArrayDeque<>();
-    CoordinatorEffects first = new CoordinatorEffects();
+    ArrayDeque<CoordinatorRecordsAndResponses> pendingEffects = new ArrayDeque<>();
+    CoordinatorRecordsAndResponses first = new CoordinatorRecordsAndResponses();
     shard.onLoaded(0, OpenTransactionRecordKeys.NONE, startMs, first);
     pendingEffects.add(first);
     long nowMs = startMs;
@@ -95,14 +95,14 @@ class CorruptGroupCoordinatorLogTest {
         pendingEffects.add(sendRequests(shard, group, nowMs, round));
       }
       nowMs += 10_000;
-      CoordinatorEffects later = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses later = new CoordinatorRecordsAndResponses();
       shard.onTime(nowMs, later);
       pendingEffects.add(later);
       while (!pendingEffects.isEmpty()) {
-        CoordinatorEffects out = pendingEffects.remove();
+        CoordinatorRecordsAndResponses out = pendingEffects.remove();
         out.responses().forEach(Runnable::run);
-        for (CoordinatorEffects.Append append : out.appends()) {
-          CoordinatorEffects next = new CoordinatorEffects();
+        for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+          CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
           append.whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
           pendingEffects.add(next);
         }
@@ -110,9 +110,9 @@ class CorruptGroupCoordinatorLogTest {
     }
   }
 
-  private CoordinatorEffects sendRequests(
+  private CoordinatorRecordsAndResponses sendRequests(
       GroupCoordinatorShard shard, Group group, long nowMs, int round) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.stateAsString();
     group.subscribedTopics();
     group.retention().retentionStartMs("a", 1);
@@ -146,7 +146,7 @@ class CorruptGroupCoordinatorLogTest {
       String memberId,
       @Nullable ConsumerGroup existingGroup,
       long nowMs,
-      CoordinatorEffects out) {
+      CoordinatorRecordsAndResponses out) {
     ConsumerHeartbeatRequest request =
         new ConsumerHeartbeatRequest(
             memberId,

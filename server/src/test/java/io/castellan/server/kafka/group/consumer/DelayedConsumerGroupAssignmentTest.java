@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  */
 class DelayedConsumerGroupAssignmentTest {
   private final ConsumerGroupSimulator simulator =
-      new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
+      new ConsumerGroupSimulator(1, InjectedConsumerGroupBug.NONE);
 
   private ConsumerGroup group() {
     return requireNonNull(simulator.group());

@@ -28,7 +28,7 @@ final class ScriptedConsumerGroupFixture {
   static final int REBALANCE_MS = 10_000;
 
   final ConsumerGroupSimulator simulator =
-      new ConsumerGroupSimulator(1, ConsumerGroupSimulationBug.NONE);
+      new ConsumerGroupSimulator(1, InjectedConsumerGroupBug.NONE);
 
   /** All four partitions of the test topic "a". */
   final Set<TopicIdPartition> allPartitions =

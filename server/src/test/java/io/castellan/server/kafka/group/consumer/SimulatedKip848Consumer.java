@@ -145,7 +145,7 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
     nextMs = simulator.nowMs + response.heartbeatIntervalMs();
     Set<TopicIdPartition> assignment = response.assignment();
     if (assignment != null && !assignment.equals(reportedPartitions)) {
-      if (simulator.injectedBug != ConsumerGroupSimulationBug.CONSUME_AFTER_REVOCATION) {
+      if (simulator.injectedBug != InjectedConsumerGroupBug.CONSUME_AFTER_REVOCATION) {
         ownedPartitions.retainAll(assignment);
       }
       ownedPartitions.addAll(assignment);

@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.netty.buffer.ByteBuf;
@@ -39,7 +39,7 @@ class ShareGroupCoordinatorTest {
   private static final int PARTITIONS = 4;
 
   private final List<CoordinatorRecord> log = new ArrayList<>();
-  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
   private final ArrayDeque<Set<TopicIdPartition>> initRequests = new ArrayDeque<>();
   private final ArrayDeque<Set<TopicIdPartition>> deleteRequests = new ArrayDeque<>();
   private ClusterImage cluster = cluster();
@@ -48,7 +48,7 @@ class ShareGroupCoordinatorTest {
   private ShareGroup group = newGroup();
 
   private static ClusterImage cluster() {
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.putTopic(
         new TopicImage(
             "t",
@@ -88,13 +88,13 @@ class ShareGroupCoordinatorTest {
         shardHandle);
   }
 
-  private void applyEffects(CoordinatorEffects out) {
+  private void applyEffects(CoordinatorRecordsAndResponses out) {
     out.responses().forEach(Runnable::run);
     appends.addAll(out.appends());
   }
 
   private void heartbeat(String memberId, int epoch) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.heartbeat(
         new ShareHeartbeatRequest(
             memberId, epoch, null, "c", "/h", epoch == 0 ? List.of("t") : null),
@@ -105,12 +105,12 @@ class ShareGroupCoordinatorTest {
   }
 
   private void completeAppend(ErrorCode outcome) {
-    CoordinatorEffects.Append append = appends.poll();
+    CoordinatorRecordsAndResponses.Append append = appends.poll();
     if (append != null) {
       if (outcome == ErrorCode.NONE) {
         log.addAll(append.records());
       }
-      CoordinatorEffects next = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
       append.whenCommitted().onCommitted(outcome, nowMs, next);
       applyEffects(next);
     }
@@ -119,7 +119,7 @@ class ShareGroupCoordinatorTest {
   private void completeInitialization() {
     Set<TopicIdPartition> partitions = initRequests.poll();
     if (partitions != null) {
-      CoordinatorEffects out = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
       group.onStateInitialized(partitions, nowMs, out);
       applyEffects(out);
     }
@@ -128,7 +128,7 @@ class ShareGroupCoordinatorTest {
   private void advanceTime(int ms) {
     nowMs += ms;
     if (group.wakeAtMs() <= nowMs) {
-      CoordinatorEffects out = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
       group.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -221,7 +221,7 @@ class ShareGroupCoordinatorTest {
     heartbeat("a", 0);
     completeAppend(ErrorCode.NONE);
     Set<TopicIdPartition> all = initRequests.remove();
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.markInitialized(new Uuid(1, 2), "t", Set.of(0), error -> {}, nowMs, out);
     applyEffects(out);
     completeAppend(ErrorCode.NONE);
@@ -304,7 +304,7 @@ class ShareGroupCoordinatorTest {
     completeAppend(ErrorCode.NONE);
     completeInitialization();
     completeAppend(ErrorCode.NONE);
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.onTopicsDeleted(Set.of(new Uuid(1, 2)), nowMs, out);
     applyEffects(out);
     completeAppend(ErrorCode.NONE);
@@ -313,13 +313,13 @@ class ShareGroupCoordinatorTest {
   }
 
   private void prepareDeletion(List<ErrorCode> outcomes) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.prepareDeletion((error, laterMs, next) -> outcomes.add(error), nowMs, out);
     applyEffects(out);
   }
 
   private void completeDeletion(Set<TopicIdPartition> partitions) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.onStateDeleted(partitions, nowMs, out);
     applyEffects(out);
   }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
@@ -15,8 +15,8 @@ import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.share.runtime.SharePartitionStateInitializer;
@@ -53,7 +53,7 @@ final class ShareGroupSimulator {
   /** The compacted log: the last record of each key, in log order. */
   private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
 
-  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
   private ClusterImage image = ClusterImage.empty("c");
   private int partitionCount;
 
@@ -77,13 +77,13 @@ final class ShareGroupSimulator {
     random = new Random(seed);
     shareCoordinator = new SimulatedShareCoordinator(random);
     addPartition();
-    shard = replayed(new CoordinatorEffects());
+    shard = replayed(new CoordinatorRecordsAndResponses());
   }
 
   /** Adds a partition to the topic. */
   void addPartition() {
     partitionCount++;
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.putTopic(
         new TopicImage(
             "t",
@@ -137,7 +137,7 @@ final class ShareGroupSimulator {
   }
 
   /** Returns a new coordinator loaded from the log. */
-  private GroupCoordinatorShard replayed(CoordinatorEffects out) {
+  private GroupCoordinatorShard replayed(CoordinatorRecordsAndResponses out) {
     RecordingStateClient stateClient = new RecordingStateClient();
     MemberHeartbeatConfig heartbeatConfig = new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS);
     ShareGroupContext context =
@@ -166,11 +166,11 @@ final class ShareGroupSimulator {
 
   /** An action on the share group. */
   interface GroupAction {
-    void run(ShareGroup group, CoordinatorEffects out);
+    void run(ShareGroup group, CoordinatorRecordsAndResponses out);
   }
 
   void withGroup(GroupAction action, boolean createIfAbsent) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.withGroup(
         GROUP,
         GroupKind.SHARE,
@@ -185,7 +185,7 @@ final class ShareGroupSimulator {
 
   /** Deletes the group, as a DeleteGroups request does. */
   void delete(Consumer<ErrorCode> callback) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     deleting = true;
     shard.deleteGroup(
         GROUP,
@@ -198,7 +198,7 @@ final class ShareGroupSimulator {
     applyEffects(out);
   }
 
-  private void applyEffects(CoordinatorEffects out) {
+  private void applyEffects(CoordinatorRecordsAndResponses out) {
     appends.addAll(out.appends());
     out.responses().forEach(Runnable::run);
   }
@@ -219,7 +219,7 @@ final class ShareGroupSimulator {
       failOver();
     }
     if (shard.wakeAtMs() <= nowMs) {
-      CoordinatorEffects out = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
       shard.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -227,7 +227,7 @@ final class ShareGroupSimulator {
   }
 
   private void completeNextAppend() {
-    CoordinatorEffects.Append append = appends.poll();
+    CoordinatorRecordsAndResponses.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -243,12 +243,12 @@ final class ShareGroupSimulator {
     }
     logMayDiverge =
         outcome == ErrorCode.REQUEST_TIMED_OUT || (logMayDiverge && outcome != ErrorCode.NONE);
-    CoordinatorEffects next = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
 
-  private void store(CoordinatorEffects.Append append) {
+  private void store(CoordinatorRecordsAndResponses.Append append) {
     for (CoordinatorRecord record : append.records()) {
       Bytes key = Bytes.wrap(record.key());
       log.remove(key);
@@ -261,21 +261,21 @@ final class ShareGroupSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   private void failOver() {
     int stored = random.nextInt(appends.size() + 1);
-    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
     inFlight.subList(0, stored).forEach(this::store);
-    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    for (CoordinatorEffects.Append append : inFlight) {
-      CoordinatorEffects next = new CoordinatorEffects();
+    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
+      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       next.responses().forEach(Runnable::run);
     }
     logMayDiverge = false;
     deleting = false;
     shareCoordinator.onFailOver();
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard = replayed(out);
     applyEffects(out);
   }
@@ -300,7 +300,7 @@ final class ShareGroupSimulator {
   /** Checks that replaying the log yields the coordinator's current state. */
   private void checkReplay() {
     if (appends.isEmpty() && !logMayDiverge && !corrupted) {
-      assertEquals(tables(shard), tables(replayed(new CoordinatorEffects())));
+      assertEquals(tables(shard), tables(replayed(new CoordinatorRecordsAndResponses())));
     }
   }
 

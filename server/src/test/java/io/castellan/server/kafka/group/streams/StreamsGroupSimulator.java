@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.ModernGroup;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.netty.buffer.ByteBuf;
@@ -51,7 +51,7 @@ final class StreamsGroupSimulator {
   /** The compacted log: the last record of each key. */
   private final Map<String, CoordinatorRecord> log = new LinkedHashMap<>();
 
-  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
 
   /**
    * Whether the log may contain records that were written even though their append was reported as
@@ -107,7 +107,7 @@ final class StreamsGroupSimulator {
     for (int p = 0; p < partitionCount; p++) {
       partitions.add(new PartitionImage(p, 1, 0, List.of(1), List.of(1), 0));
     }
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     delta.putTopic(new TopicImage(name, new Uuid(1, name.hashCode()), partitions));
     cluster = cluster.apply(delta);
   }
@@ -124,19 +124,20 @@ final class StreamsGroupSimulator {
   // ---- requests ----
 
   void send(Request request, Consumer<StreamsHeartbeatResult> callback) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.heartbeat(
         new StreamsHeartbeatRequest(request, "client", "/127.0.0.1", 1), callback, nowMs, out);
     applyEffects(out);
   }
 
-  private void applyEffects(CoordinatorEffects out) {
+  private void applyEffects(CoordinatorRecordsAndResponses out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorEffects.Append append : out.appends()) {
+    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
       if (respondBeforeCommit) {
         appends.add(
-            new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
-        CoordinatorEffects next = new CoordinatorEffects();
+            new CoordinatorRecordsAndResponses.Append(
+                append.records(), null, (error, atMs, next) -> {}));
+        CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
         append.whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
         applyEffects(next);
       } else {
@@ -150,7 +151,7 @@ final class StreamsGroupSimulator {
   void advanceTime(long millis) {
     nowMs += millis;
     if (group.wakeAtMs() <= nowMs) {
-      CoordinatorEffects out = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
       group.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -164,7 +165,7 @@ final class StreamsGroupSimulator {
   }
 
   void commitAppend() {
-    CoordinatorEffects.Append append = appends.poll();
+    CoordinatorRecordsAndResponses.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -177,34 +178,36 @@ final class StreamsGroupSimulator {
     }
     logMayDiverge =
         outcome == ErrorCode.REQUEST_TIMED_OUT || (logMayDiverge && outcome != ErrorCode.NONE);
-    CoordinatorEffects next = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
 
   /** Fails the next append without writing it. */
   void failNextAppend() {
-    CoordinatorEffects next = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     appends.remove().whenCommitted().onCommitted(ErrorCode.NOT_ENOUGH_REPLICAS, nowMs, next);
     applyEffects(next);
   }
 
   /** Writes the next append but reports a timeout. */
   void timeOutNextAppend() {
-    CoordinatorEffects.Append append = appends.remove();
+    CoordinatorRecordsAndResponses.Append append = appends.remove();
     write(append);
-    CoordinatorEffects next = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     append.whenCommitted().onCommitted(ErrorCode.REQUEST_TIMED_OUT, nowMs, next);
     applyEffects(next);
   }
 
   /** Writes the group's tombstones and returns whether the log is then empty. */
   boolean writeTombstones() {
-    write(new CoordinatorEffects.Append(group.tombstones(), null, (error, atMs, next) -> {}));
+    write(
+        new CoordinatorRecordsAndResponses.Append(
+            group.tombstones(), null, (error, atMs, next) -> {}));
     return log.isEmpty();
   }
 
-  private void write(CoordinatorEffects.Append append) {
+  private void write(CoordinatorRecordsAndResponses.Append append) {
     unchecked = true;
     for (CoordinatorRecord record : append.records()) {
       String key = Arrays.toString(record.key());
@@ -224,22 +227,22 @@ final class StreamsGroupSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   void failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
-    CoordinatorEffects closeEffects = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses closeEffects = new CoordinatorRecordsAndResponses();
     group.close(ErrorCode.NOT_COORDINATOR, nowMs, closeEffects);
     closeEffects.responses().forEach(Runnable::run);
-    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorEffects.Append append : inFlight) {
+    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
-      CoordinatorEffects next = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       next.responses().forEach(Runnable::run);
     }
     logMayDiverge = false;
     group = replayed();
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     group.onLoaded(nowMs, out);
     applyEffects(out);
   }

@@ -8,10 +8,10 @@ import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
+import io.castellan.server.kafka.coordinator.CoordinatorLogOffsetAndEpoch;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.LogPrefixFingerprint;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
 import io.castellan.server.kafka.log.FetchIsolation;
@@ -45,7 +45,7 @@ class SyncGroupHandlerTest {
     }
 
     @Override
-    public @Nullable LogPrefixFingerprint prefix(int partition, long offset) {
+    public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
       return null;
     }
   }

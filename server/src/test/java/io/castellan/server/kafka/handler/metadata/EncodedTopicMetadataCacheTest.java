@@ -15,8 +15,8 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
@@ -58,8 +58,8 @@ final class EncodedTopicMetadataCacheTest {
     change(delta -> delta.removeTopic("t0"));
   }
 
-  private void change(Consumer<ClusterDelta> mutation) {
-    ClusterDelta delta = new ClusterDelta();
+  private void change(Consumer<ClusterMetadataDelta> mutation) {
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     mutation.accept(delta);
     image = image.apply(delta);
     for (int version = 0; version <= ApiKey.METADATA.maxVersion(); version++) {

@@ -9,8 +9,8 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.metadata.ClusterDelta;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
@@ -92,7 +92,7 @@ final class MetadataResponseEncodingBenchmark {
   }
 
   private static ClusterImage image(int topics) {
-    ClusterDelta delta = new ClusterDelta();
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
     for (int i = 0; i < topics; i++) {
       delta.putTopic(
           new TopicImage(

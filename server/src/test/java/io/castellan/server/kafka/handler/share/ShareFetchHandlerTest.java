@@ -12,7 +12,7 @@ import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.network.KafkaConnectionIdentity;
-import io.castellan.server.kafka.network.KafkaResponder;
+import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
@@ -20,8 +20,8 @@ import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.runtime.LeaderPartitionsFixture;
 import io.castellan.server.kafka.share.runtime.NoOpShareStatePersister;
+import io.castellan.server.kafka.share.runtime.PartitionLeaderFixture;
 import io.castellan.server.kafka.share.runtime.ShareFetchWaiter;
 import io.castellan.server.kafka.share.runtime.SharePartitionManager;
 import io.castellan.server.kafka.share.runtime.ShareSessionCache;
@@ -62,7 +62,7 @@ class ShareFetchHandlerTest {
       new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
   private final BlockingQueue<Runnable> delayedReads = new LinkedBlockingQueue<>();
   private final BlockingQueue<ShareFetch.Response> responses = new LinkedBlockingQueue<>();
-  private LeaderPartitionsFixture broker;
+  private PartitionLeaderFixture broker;
   private SharePartitionManager sharePartitionManager;
   private ShareFetchHandler handler;
 
@@ -101,13 +101,13 @@ class ShareFetchHandlerTest {
 
   @BeforeEach
   void start() {
-    broker = new LeaderPartitionsFixture(dir);
+    broker = new PartitionLeaderFixture(dir);
     SharePartitionConfig settings =
         new SharePartitionConfig(
             60_000, 100, 5, true, false, new SharePartitionConfig.AutoOffsetReset.Earliest());
     sharePartitionManager =
         new SharePartitionManager(
-            LeaderPartitionsFixture.lanes("share"),
+            PartitionLeaderFixture.lanes("share"),
             new DelayedStateStore(),
             (key, from, records, done) -> done.run(),
             group -> settings);
@@ -133,7 +133,7 @@ class ShareFetchHandlerTest {
   }
 
   private static SharePartitionKey key(int partition) {
-    return new SharePartitionKey(GROUP, LeaderPartitionsFixture.TOPIC_ID, partition);
+    return new SharePartitionKey(GROUP, PartitionLeaderFixture.TOPIC_ID, partition);
   }
 
   /** Acquires records from one partition for a member and returns their count. */
@@ -189,7 +189,7 @@ class ShareFetchHandlerTest {
             false,
             List.of(
                 new ShareFetch.Request.FetchTopic(
-                    LeaderPartitionsFixture.TOPIC_ID,
+                    PartitionLeaderFixture.TOPIC_ID,
                     Arrays.stream(partitions)
                         .mapToObj(index -> new ShareFetch.Request.FetchPartition(index, List.of()))
                         .toList())),
@@ -206,7 +206,7 @@ class ShareFetchHandlerTest {
   }
 
   /** Records every response, including duplicates that a connection would ignore. */
-  private final class RecordingResponder implements KafkaResponder<ShareFetch.Response> {
+  private final class RecordingResponder implements KafkaRequestResponder<ShareFetch.Response> {
     @Override
     public void send(ShareFetch.Response response) {
       response
@@ -258,7 +258,7 @@ class ShareFetchHandlerTest {
       int records, int minBytes, int maxBytes, int acquired) throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < records; i++) {
-      LeaderPartitionsFixture.append(partition);
+      PartitionLeaderFixture.append(partition);
     }
     request(loops.next(), minBytes, maxBytes, 0);
     assertEquals(acquired, acquiredRecords());
@@ -267,13 +267,13 @@ class ShareFetchHandlerTest {
   @Test
   void waitsForMinBytesWithoutLockingRecords() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
-    LeaderPartitionsFixture.append(partition);
+    PartitionLeaderFixture.append(partition);
     EventLoop loop = loops.next();
     request(loop, 100, 1000, 0);
     drain(loop, partition);
     assertEquals(1, fetch("quick", partition));
-    LeaderPartitionsFixture.append(partition);
-    LeaderPartitionsFixture.append(partition);
+    PartitionLeaderFixture.append(partition);
+    PartitionLeaderFixture.append(partition);
     assertEquals(2, acquiredRecords());
   }
 
@@ -281,8 +281,8 @@ class ShareFetchHandlerTest {
   void recordReleasedDuringShareFetchIsNotAcquiredWithoutBeingSent() throws Exception {
     HostedPartitionHandle first = broker.lead(0, 1);
     HostedPartitionHandle second = broker.lead(1, 1);
-    LeaderPartitionsFixture.append(first);
-    LeaderPartitionsFixture.append(second);
+    PartitionLeaderFixture.append(first);
+    PartitionLeaderFixture.append(second);
     assertEquals(1, fetch("quick", first));
     EventLoop loop = loops.next();
     request(loop);

@@ -15,7 +15,7 @@ class IsrAndHighWatermarkTrackerTest {
   private static final long MAX_LAG_MS = 30_000;
 
   private final IsrAndHighWatermarkTracker tracker =
-      new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibility.ALLOW_ALL);
+      new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibilityChecker.ALLOW_ALL);
 
   @BeforeEach
   void becomeLeaderWithSingleMemberIsr() {
@@ -80,7 +80,7 @@ class IsrAndHighWatermarkTrackerTest {
   @Test
   void followerThatNeverFetchedIsNotCaughtUpWhenClockStartsNearZero() {
     IsrAndHighWatermarkTracker freshTracker =
-        new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibility.ALLOW_ALL);
+        new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibilityChecker.ALLOW_ALL);
     freshTracker.becomeLeader(
         new InitialLeaderPartitionState(5, 7, List.of(1), List.of(1, 2), 0), 10, 5);
     assertEquals(10, freshTracker.highWatermark(0, 10, 1, 5));

@@ -18,7 +18,7 @@ final class SimulatedIsrReplica {
 
   SimulatedIsrReplica(int id, long maxLagMs) {
     this.id = id;
-    this.tracker = new IsrAndHighWatermarkTracker(id, maxLagMs, IsrEligibility.ALLOW_ALL);
+    this.tracker = new IsrAndHighWatermarkTracker(id, maxLagMs, IsrEligibilityChecker.ALLOW_ALL);
   }
 
   boolean isLeader() {

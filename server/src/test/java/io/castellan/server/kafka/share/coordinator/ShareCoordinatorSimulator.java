@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.share.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
+import io.castellan.server.kafka.share.partition.InjectedSharePartitionBug;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.partition.SharePartitionSimulationBug;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ public final class ShareCoordinatorSimulator {
 
   private final Random random;
   private final Set<SharePartitionKey> keys;
-  private final SharePartitionSimulationBug injectedBug;
+  private final InjectedSharePartitionBug injectedBug;
 
   /** Disables fault injection. */
   public boolean faultsDisabled;
@@ -34,7 +34,7 @@ public final class ShareCoordinatorSimulator {
   private long nowMs;
   private long logStart;
   private final List<CoordinatorRecord> log = new ArrayList<>();
-  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
 
   /**
    * The share partitions for which an append was reported to the coordinator as failed, although
@@ -58,7 +58,7 @@ public final class ShareCoordinatorSimulator {
    * @param keys all share partitions that will be used
    */
   public ShareCoordinatorSimulator(
-      Random random, Set<SharePartitionKey> keys, SharePartitionSimulationBug injectedBug) {
+      Random random, Set<SharePartitionKey> keys, InjectedSharePartitionBug injectedBug) {
     this.random = random;
     this.keys = keys;
     this.injectedBug = injectedBug;
@@ -67,17 +67,17 @@ public final class ShareCoordinatorSimulator {
   /** A request or event that the simulator applies to the share coordinator. */
   public interface ShardAction {
     /** Applies the request or event to the coordinator shard. */
-    void run(ShareCoordinatorShard shard, long nowMs, CoordinatorEffects out);
+    void run(ShareCoordinatorShard shard, long nowMs, CoordinatorRecordsAndResponses out);
   }
 
   /** Runs an action on the coordinator and applies its effects. */
   public void submit(ShardAction action) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     action.run(shard, nowMs, out);
     applyEffects(out);
   }
 
-  private void applyEffects(CoordinatorEffects out) {
+  private void applyEffects(CoordinatorRecordsAndResponses out) {
     out.responses().forEach(Runnable::run);
     appends.addAll(out.appends());
   }
@@ -102,7 +102,7 @@ public final class ShareCoordinatorSimulator {
   }
 
   private void commitAppend() {
-    CoordinatorEffects.Append append = appends.poll();
+    CoordinatorRecordsAndResponses.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -120,12 +120,12 @@ public final class ShareCoordinatorSimulator {
         }
       }
     }
-    CoordinatorEffects next = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
 
-  private void write(CoordinatorEffects.Append append) {
+  private void write(CoordinatorRecordsAndResponses.Append append) {
     log.addAll(append.records());
     append.records().forEach(record -> replay(record, replayOnlyShard));
     logChanged = true;
@@ -167,16 +167,16 @@ public final class ShareCoordinatorSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   private void failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
-    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorEffects.Append append : inFlight) {
+    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
-      CoordinatorEffects next = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       applyEffects(next);
     }
@@ -186,7 +186,7 @@ public final class ShareCoordinatorSimulator {
     divergentKeys.clear();
     shard = replayed();
     logChanged = true;
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
   }
@@ -194,7 +194,7 @@ public final class ShareCoordinatorSimulator {
   private ShareCoordinatorShard replayed() {
     ShareCoordinatorShard fresh = new ShareCoordinatorShard(UPDATES_PER_SNAPSHOT);
     for (CoordinatorRecord record : log) {
-      if (injectedBug != SharePartitionSimulationBug.SKIP_UPDATES_ON_LOAD || isSnapshot(record)) {
+      if (injectedBug != InjectedSharePartitionBug.SKIP_UPDATES_ON_LOAD || isSnapshot(record)) {
         replay(record, fresh);
       }
     }
@@ -202,7 +202,7 @@ public final class ShareCoordinatorSimulator {
   }
 
   private void assertReplayMatches() {
-    if (!appends.isEmpty() || !logChanged || injectedBug != SharePartitionSimulationBug.NONE) {
+    if (!appends.isEmpty() || !logChanged || injectedBug != InjectedSharePartitionBug.NONE) {
       return;
     }
     logChanged = false;
@@ -220,7 +220,7 @@ public final class ShareCoordinatorSimulator {
 
   private static String stateOf(ShareCoordinatorShard shard, SharePartitionKey key) {
     StringBuilder text = new StringBuilder(shard.summary(key).toString());
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.read(key, -1, (error, state) -> text.append(error).append(state), 0, out);
     out.responses().forEach(Runnable::run);
     return text.toString();
@@ -229,7 +229,7 @@ public final class ShareCoordinatorSimulator {
   /** Returns the state that the share coordinator has stored for a share partition, or null. */
   public @Nullable PersistedSharePartitionState stored(SharePartitionKey key) {
     PersistedSharePartitionState[] found = new PersistedSharePartitionState[1];
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     shard.read(key, -1, (error, state) -> found[0] = state, nowMs, out);
     out.responses().forEach(Runnable::run);
     return found[0];

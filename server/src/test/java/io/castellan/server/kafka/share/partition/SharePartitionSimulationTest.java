@@ -72,12 +72,12 @@ class SharePartitionSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void eachRecordIsHeldByOneMemberAtATimeUntilComplete(long seed) {
-    runSimulation(seed, SharePartitionSimulationBug.NONE);
+    runSimulation(seed, InjectedSharePartitionBug.NONE);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(SharePartitionSimulationBug injectedBug) {
+  void simulationDetectsInjectedBug(InjectedSharePartitionBug injectedBug) {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -87,7 +87,7 @@ class SharePartitionSimulationTest {
         });
   }
 
-  private static void runSimulation(long seed, SharePartitionSimulationBug injectedBug) {
+  private static void runSimulation(long seed, InjectedSharePartitionBug injectedBug) {
     SharePartitionSimulator simulator = new SharePartitionSimulator(seed, injectedBug);
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {

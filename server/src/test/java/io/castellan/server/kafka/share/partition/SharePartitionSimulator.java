@@ -27,7 +27,7 @@ final class SharePartitionSimulator {
   private final List<DeadLetterOffsetRange> pendingDeadLetters = new ArrayList<>();
 
   final Random random;
-  private final SharePartitionSimulationBug injectedBug;
+  private final InjectedSharePartitionBug injectedBug;
   final SimulatedSharePartitionLog log;
   final ShareCoordinatorSimulator coordinator;
 
@@ -55,7 +55,7 @@ final class SharePartitionSimulator {
   private record InFlightWrite(
       SharePartitionStateUpdate write, SharePartition sender, boolean isDuplicate) {}
 
-  SharePartitionSimulator(long seed, SharePartitionSimulationBug injectedBug) {
+  SharePartitionSimulator(long seed, InjectedSharePartitionBug injectedBug) {
     this.injectedBug = injectedBug;
     this.random = new Random(seed);
     this.config =
@@ -157,7 +157,7 @@ final class SharePartitionSimulator {
       nowMs += random.nextInt(20);
       SharePartition current = leader;
       long clockLeadMs =
-          injectedBug == SharePartitionSimulationBug.EXPIRE_LOCKS_EARLY ? LOCK_MS / 4 : 0;
+          injectedBug == InjectedSharePartitionBug.EXPIRE_LOCKS_EARLY ? LOCK_MS / 4 : 0;
       if (current != null && current.wakeAtMs() <= nowMs + clockLeadMs) {
         current.onTime(nowMs + clockLeadMs);
       }
@@ -188,7 +188,7 @@ final class SharePartitionSimulator {
     InFlightWrite inFlight = inFlightWrites.remove(random.nextInt(inFlightWrites.size()));
     int roll = faultsDisabled ? 9 : random.nextInt(10);
     if (roll == 0 && !inFlight.isDuplicate) {
-      boolean fakesSuccess = injectedBug == SharePartitionSimulationBug.ACKNOWLEDGE_LOST_WRITE;
+      boolean fakesSuccess = injectedBug == InjectedSharePartitionBug.ACKNOWLEDGE_LOST_WRITE;
       deliverResult(inFlight, fakesSuccess ? ErrorCode.NONE : ErrorCode.REQUEST_TIMED_OUT);
       return;
     }

@@ -25,7 +25,7 @@ class DeadLetterBatchBuilderTest {
 
   @Test
   void copiesHighlyCompressedLargeRecordsInChunks(@TempDir Path directory) throws Exception {
-    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory)) {
+    try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
       HostedPartitionHandle partition = partitions.lead(0, 1);
       ByteBuf compressed = Unpooled.directBuffer();
       RecordBatchBuilder builder = new RecordBatchBuilder(compressed).compression(Compression.ZSTD);
@@ -33,7 +33,7 @@ class DeadLetterBatchBuilderTest {
         builder.append(1000, null, new byte[VALUE_BYTES]);
       }
       builder.finish();
-      LeaderPartitionsFixture.append(partition, compressed);
+      PartitionLeaderFixture.append(partition, compressed);
 
       DeadLetterOffsetRange all = new DeadLetterOffsetRange(0, RECORDS - 1, (short) 1, true);
       for (long next = 0; next < RECORDS; next += 2) {
@@ -49,10 +49,10 @@ class DeadLetterBatchBuilderTest {
 
   @Test
   void skipsSourceRecordsThatWereDeletedFromLog(@TempDir Path directory) throws Exception {
-    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory)) {
+    try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
       HostedPartitionHandle partition = partitions.lead(0, 1);
       for (int i = 0; i < 3; i++) {
-        LeaderPartitionsFixture.append(partition);
+        PartitionLeaderFixture.append(partition);
       }
       CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
       partition.deleteRecords(2, 10_000, (error, logStartOffset) -> deleted.complete(error));
@@ -66,9 +66,9 @@ class DeadLetterBatchBuilderTest {
   @Test
   void readFailsIfLogIsClosed(@TempDir Path directory) throws Exception {
     HostedPartitionHandle partition;
-    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory)) {
+    try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
       partition = partitions.lead(0, 1);
-      LeaderPartitionsFixture.append(partition);
+      PartitionLeaderFixture.append(partition);
     }
     DeadLetterBatchBuilder batch = builderUpTo(partition, 0);
     LogView view = partition.view();

@@ -14,7 +14,7 @@ class ShareGroupStateTopicPrunerTest {
   // The pruner gets a null coordinator runtime, because deleting records does not use it.
   @SuppressWarnings("NullAway")
   void logsFailedDeletionAsWarning(@TempDir Path directory) throws Exception {
-    try (LeaderPartitionsFixture partitions = new LeaderPartitionsFixture(directory);
+    try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory);
         BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
       HostedPartitionHandle partition = partitions.lead(0, 1);
       ShareGroupStateTopicPruner pruner =
@@ -22,7 +22,7 @@ class ShareGroupStateTopicPrunerTest {
 
       pruner.delete(partition, 0, 5);
       // Append a record only to wait for the deletion, which was queued earlier on the same lane.
-      LeaderPartitionsFixture.append(partition);
+      PartitionLeaderFixture.append(partition);
 
       lines.assertOne("WARN", "__share_group_state", "partition=0 error=OFFSET_OUT_OF_RANGE");
       assertEquals(List.of(), lines.containing("INFO", "__share_group_state"));

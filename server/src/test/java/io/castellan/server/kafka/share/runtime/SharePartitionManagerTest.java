@@ -32,22 +32,22 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class SharePartitionManagerTest {
   private static final SharePartitionKey KEY =
-      new SharePartitionKey("g", LeaderPartitionsFixture.TOPIC_ID, 0);
+      new SharePartitionKey("g", PartitionLeaderFixture.TOPIC_ID, 0);
   private static final byte ACCEPT = 1;
   private static final byte RELEASE = 2;
   private static final int MAX_LOCKS = 100;
 
   @TempDir Path dir;
-  private LeaderPartitionsFixture broker;
+  private PartitionLeaderFixture broker;
   private SharePartitionManager manager;
   private volatile AutoOffsetReset reset = new AutoOffsetReset.Earliest();
 
   @BeforeEach
   void start() {
-    broker = new LeaderPartitionsFixture(dir);
+    broker = new PartitionLeaderFixture(dir);
     manager =
         new SharePartitionManager(
-            LeaderPartitionsFixture.lanes("share"),
+            PartitionLeaderFixture.lanes("share"),
             new NoOpShareStatePersister(),
             (key, from, records, done) -> done.run(),
             group -> new SharePartitionConfig(60_000, MAX_LOCKS, 5, true, false, reset));
@@ -117,7 +117,7 @@ class SharePartitionManagerTest {
   @Test
   void reloadsStateWhenLeaderEpochIncreasesByMoreThanOne() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
-    LeaderPartitionsFixture.append(partition);
+    PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
     broker.lead(0, 3);
@@ -130,7 +130,7 @@ class SharePartitionManagerTest {
   @Test
   void membersKeepAcquiredRecordsWhenLeaderEpochIncreasesByOne() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
-    LeaderPartitionsFixture.append(partition);
+    PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
     broker.lead(0, 2); // the leader epoch rises when the controller changes the ISR
@@ -145,7 +145,7 @@ class SharePartitionManagerTest {
   void returnsStorageErrorWhenStartOffsetLookupHitsCorruptRecord() throws Exception {
     reset = new AutoOffsetReset.ByDuration(Duration.ofDays(100_000));
     HostedPartitionHandle partition = broker.lead(0, 1);
-    LeaderPartitionsFixture.append(partition);
+    PartitionLeaderFixture.append(partition);
     try (FileChannel file = FileChannel.open(broker.firstSegment(0), StandardOpenOption.WRITE)) {
       int headerBytes = 61;
       file.write(ByteBuffer.wrap(new byte[] {-1, -1, -1, -1, -1, -1}), headerBytes);
@@ -164,7 +164,7 @@ class SharePartitionManagerTest {
   @Test
   void wakesSecondWaitingFetchWhenFirstDoesNotAcquireReleasedRecords() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
-    LeaderPartitionsFixture.append(partition);
+    PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
     CompletableFuture<String> first = new CompletableFuture<>();
     CompletableFuture<String> second = new CompletableFuture<>();
@@ -181,7 +181,7 @@ class SharePartitionManagerTest {
   void wakesWaitingFetchesOnlyWhenRecordsBecomeAvailable() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < MAX_LOCKS + 20; i++) {
-      LeaderPartitionsFixture.append(partition);
+      PartitionLeaderFixture.append(partition);
     }
     assertEquals(MAX_LOCKS, fetch(partition, "a"));
     AtomicInteger woken = new AtomicInteger();

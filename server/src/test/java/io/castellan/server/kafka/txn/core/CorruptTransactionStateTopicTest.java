@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -61,7 +61,7 @@ class CorruptTransactionStateTopicTest {
 
   private static List<CoordinatorRecord> simulatedLog(long seed) {
     TxnCoordinatorSimulator simulator =
-        new TxnCoordinatorSimulator(seed, 3, IDS, TxnCoordinatorSimulationBug.NONE);
+        new TxnCoordinatorSimulator(seed, 3, IDS, InjectedTxnCoordinatorBug.NONE);
     List<SimulatedTxnProducer> producers = new ArrayList<>();
     for (String id : IDS) {
       producers.add(new SimulatedTxnProducer(simulator, id, "p-" + id, seed % 2 == 0));
@@ -79,9 +79,9 @@ class CorruptTransactionStateTopicTest {
    */
   private void exercise(TransactionCoordinatorShard shard) {
     sent.clear();
-    ArrayDeque<CoordinatorEffects> pendingEffects = new ArrayDeque<>();
+    ArrayDeque<CoordinatorRecordsAndResponses> pendingEffects = new ArrayDeque<>();
     long nowMs = 1_000_000;
-    CoordinatorEffects first = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses first = new CoordinatorRecordsAndResponses();
     shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, first);
     pendingEffects.add(first);
     for (int round = 0; round < 20; round++) {
@@ -91,20 +91,20 @@ class CorruptTransactionStateTopicTest {
       for (TxnMarkers markers : List.copyOf(sent)) {
         Map<TopicPartition, TxnMarkerOutcome> outcomes = new HashMap<>();
         markers.partitions().forEach(p -> outcomes.put(p, TxnMarkerOutcome.DONE));
-        CoordinatorEffects out = new CoordinatorEffects();
+        CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
         shard.onMarkers(markers, outcomes, nowMs, out);
         pendingEffects.add(out);
       }
       sent.clear();
       nowMs += 10_000;
-      CoordinatorEffects later = new CoordinatorEffects();
+      CoordinatorRecordsAndResponses later = new CoordinatorRecordsAndResponses();
       shard.onTime(nowMs, later);
       pendingEffects.add(later);
       while (!pendingEffects.isEmpty()) {
-        CoordinatorEffects out = pendingEffects.remove();
+        CoordinatorRecordsAndResponses out = pendingEffects.remove();
         out.responses().forEach(Runnable::run);
-        for (CoordinatorEffects.Append append : out.appends()) {
-          CoordinatorEffects next = new CoordinatorEffects();
+        for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+          CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
           append.whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
           pendingEffects.add(next);
         }
@@ -112,9 +112,9 @@ class CorruptTransactionStateTopicTest {
     }
   }
 
-  private static CoordinatorEffects sendRequest(
+  private static CoordinatorRecordsAndResponses sendRequest(
       TransactionCoordinatorShard shard, TransactionMetadata transaction, long nowMs, int round) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     TransactionalProducerIdentity producer =
         new TransactionalProducerIdentity(
             transaction.id(), transaction.clientProducerId(), transaction.clientProducerEpoch());

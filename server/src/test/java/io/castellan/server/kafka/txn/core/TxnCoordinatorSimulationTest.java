@@ -32,12 +32,12 @@ class TxnCoordinatorSimulationTest {
   @ParameterizedTest
   @MethodSource("seeds")
   void everyTransactionIsAtomic(long seed) {
-    runSimulation(seed, TxnCoordinatorSimulationBug.NONE);
+    runSimulation(seed, InjectedTxnCoordinatorBug.NONE);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void simulationDetectsInjectedBug(TxnCoordinatorSimulationBug injectedBug) {
+  void simulationDetectsInjectedBug(InjectedTxnCoordinatorBug injectedBug) {
     assertThrows(
         AssertionError.class,
         () -> {
@@ -47,7 +47,7 @@ class TxnCoordinatorSimulationTest {
         });
   }
 
-  private static void runSimulation(long seed, TxnCoordinatorSimulationBug injectedBug) {
+  private static void runSimulation(long seed, InjectedTxnCoordinatorBug injectedBug) {
     List<String> ids = IntStream.range(0, IDS).mapToObj(number -> "id-" + number).toList();
     TxnCoordinatorSimulator simulator = new TxnCoordinatorSimulator(seed, 4, ids, injectedBug);
     List<SimulatedTxnProducer> all = new ArrayList<>();

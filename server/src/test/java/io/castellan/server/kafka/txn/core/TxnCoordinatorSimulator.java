@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorEffects;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.SimulatedOffsetCoordinator;
 import java.nio.ByteBuffer;
@@ -33,7 +33,7 @@ final class TxnCoordinatorSimulator {
       new TxnCoordinatorOptions(1_000, 10_000_000, 1_000_000);
 
   final Random random;
-  private final TxnCoordinatorSimulationBug injectedBug;
+  private final InjectedTxnCoordinatorBug injectedBug;
   final Map<TopicPartition, SimulatedTxnPartition> partitions = new TreeMap<>();
   long nowMs = 1_000_000;
 
@@ -43,7 +43,7 @@ final class TxnCoordinatorSimulator {
   /** The compacted log: the last record of each transactional id. */
   private final Map<String, CoordinatorRecord> log = new TreeMap<>();
 
-  private final ArrayDeque<CoordinatorEffects.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
   private final List<TxnMarkers> markers = new ArrayList<>();
 
   /**
@@ -70,7 +70,7 @@ final class TxnCoordinatorSimulator {
    * @param ids the transactional ids; each starts with a producer epoch close to the maximum
    */
   TxnCoordinatorSimulator(
-      long seed, int partitionCount, List<String> ids, TxnCoordinatorSimulationBug injectedBug) {
+      long seed, int partitionCount, List<String> ids, InjectedTxnCoordinatorBug injectedBug) {
     this.random = new Random(seed);
     this.injectedBug = injectedBug;
     for (String id : ids) {
@@ -96,7 +96,7 @@ final class TxnCoordinatorSimulator {
           GROUP,
           new TopicPartition(value, 0),
           1,
-          new CoordinatorEffects.Producer(producerId, epoch),
+          new CoordinatorRecordsAndResponses.Producer(producerId, epoch),
           outcome -> {});
     }
 
@@ -131,7 +131,7 @@ final class TxnCoordinatorSimulator {
    * the ADD_ONLY_LAST_PARTITION bug is injected.
    */
   List<TopicPartition> partitionsToAdd(List<TopicPartition> chosen) {
-    return injectedBug == TxnCoordinatorSimulationBug.ADD_ONLY_LAST_PARTITION
+    return injectedBug == InjectedTxnCoordinatorBug.ADD_ONLY_LAST_PARTITION
         ? chosen.subList(chosen.size() - 1, chosen.size())
         : chosen;
   }
@@ -142,11 +142,11 @@ final class TxnCoordinatorSimulator {
 
   /** A request or event that the simulator applies to the transaction coordinator. */
   interface ShardAction {
-    void run(TransactionCoordinatorShard shard, long nowMs, CoordinatorEffects out);
+    void run(TransactionCoordinatorShard shard, long nowMs, CoordinatorRecordsAndResponses out);
   }
 
   void submit(ShardAction request) {
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     request.run(shard, nowMs, out);
     applyEffects(out);
   }
@@ -177,12 +177,13 @@ final class TxnCoordinatorSimulator {
     return nextProducerId++;
   }
 
-  private void applyEffects(CoordinatorEffects out) {
+  private void applyEffects(CoordinatorRecordsAndResponses out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorEffects.Append append : out.appends()) {
-      if (injectedBug == TxnCoordinatorSimulationBug.RESPOND_BEFORE_COMMIT) {
+    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+      if (injectedBug == InjectedTxnCoordinatorBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
-            new CoordinatorEffects.Append(append.records(), null, (error, atMs, next) -> {}));
+            new CoordinatorRecordsAndResponses.Append(
+                append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
       } else {
         appends.add(append);
@@ -190,8 +191,8 @@ final class TxnCoordinatorSimulator {
     }
   }
 
-  private void completeAppend(CoordinatorEffects.Append append, ErrorCode outcome) {
-    CoordinatorEffects next = new CoordinatorEffects();
+  private void completeAppend(CoordinatorRecordsAndResponses.Append append, ErrorCode outcome) {
+    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
@@ -223,7 +224,7 @@ final class TxnCoordinatorSimulator {
   }
 
   private void commitAppend() {
-    CoordinatorEffects.Append append = appends.poll();
+    CoordinatorRecordsAndResponses.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -243,11 +244,11 @@ final class TxnCoordinatorSimulator {
     completeAppend(append, outcome);
   }
 
-  private void write(CoordinatorEffects.Append append) {
+  private void write(CoordinatorRecordsAndResponses.Append append) {
     append.records().forEach(record -> log.put(idOf(record), record));
   }
 
-  private static Set<String> idsOf(CoordinatorEffects.Append append) {
+  private static Set<String> idsOf(CoordinatorRecordsAndResponses.Append append) {
     return append.records().stream().map(TxnCoordinatorSimulator::idOf).collect(Collectors.toSet());
   }
 
@@ -259,12 +260,12 @@ final class TxnCoordinatorSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   private TransactionCoordinatorShard failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
-    CoordinatorEffects unloadEffects = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    List<CoordinatorEffects.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorEffects.Append append : inFlight) {
+    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
@@ -275,7 +276,7 @@ final class TxnCoordinatorSimulator {
     }
     divergentIds.clear();
     TransactionCoordinatorShard fresh = replayed();
-    CoordinatorEffects out = new CoordinatorEffects();
+    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
     fresh.onLoaded(++coordinatorEpoch, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
     return fresh;
@@ -346,7 +347,7 @@ final class TxnCoordinatorSimulator {
   }
 
   private void assertReplayMatches() {
-    if (!appends.isEmpty() || injectedBug != TxnCoordinatorSimulationBug.NONE) {
+    if (!appends.isEmpty() || injectedBug != InjectedTxnCoordinatorBug.NONE) {
       return;
     }
     Map<String, TransactionMetadata> inMemory = byId(shard);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * named.
  */
 final class KafkaZnodeFormatsTest {
-  private static final KafkaZnodeVersions V39 = KafkaZnodeVersions.LATEST;
+  private static final KafkaZnodeSchemaVersions V39 = KafkaZnodeSchemaVersions.LATEST;
 
   @Test
   void encodesBrokerRegistrationLikeApacheKafka() {
@@ -42,7 +42,7 @@ final class KafkaZnodeFormatsTest {
     assertEquals(apacheJson, text(broker.encode(V39)));
     assertEquals(
         apacheJson.replace("\"features\":{},", "").replace("\"version\":5", "\"version\":4"),
-        text(broker.encode(KafkaZnodeVersions.of("2.6"))));
+        text(broker.encode(KafkaZnodeSchemaVersions.of("2.6"))));
   }
 
   @Test
@@ -135,7 +135,7 @@ final class KafkaZnodeFormatsTest {
     PartitionStateZnode recovering = new PartitionStateZnode(1, 2, 5, List.of(2), true);
     assertEquals(recovering, PartitionStateZnode.decode("t", 0, recovering.encode(V39)));
     assertFalse(
-        PartitionStateZnode.decode("t", 0, recovering.encode(KafkaZnodeVersions.of("3.1")))
+        PartitionStateZnode.decode("t", 0, recovering.encode(KafkaZnodeSchemaVersions.of("3.1")))
             .recovering());
     PartitionStateZnode withElr = state.withIsr(List.of(2)).withEligible(List.of(1, 3));
     assertEquals(
@@ -169,7 +169,7 @@ final class KafkaZnodeFormatsTest {
     assertEquals("{\"features\":{},\"version\":2,\"status\":1}", text(none.encode(V39)));
     assertEquals(
         "{\"features\":{},\"version\":1,\"status\":1}",
-        text(none.encode(KafkaZnodeVersions.of("2.7"))));
+        text(none.encode(KafkaZnodeSchemaVersions.of("2.7"))));
     FeatureZnode old =
         FeatureZnode.decode(
             bytes(
@@ -345,12 +345,17 @@ final class KafkaZnodeFormatsTest {
 
   @Test
   void derivesZnodeFormatsFromInterBrokerProtocolVersion() {
-    assertEquals(new KafkaZnodeVersions(4, false, 0, false), KafkaZnodeVersions.of("2.6-IV0"));
-    assertEquals(new KafkaZnodeVersions(4, false, 0, false), KafkaZnodeVersions.of("0.10.2"));
-    assertEquals(new KafkaZnodeVersions(5, false, 1, false), KafkaZnodeVersions.of("2.7"));
-    assertEquals(new KafkaZnodeVersions(5, true, 1, false), KafkaZnodeVersions.of("2.8-IV1"));
-    assertEquals(new KafkaZnodeVersions(5, true, 2, true), KafkaZnodeVersions.of("3.9-IV0"));
-    assertThrows(IllegalArgumentException.class, () -> KafkaZnodeVersions.of("latest"));
+    assertEquals(
+        new KafkaZnodeSchemaVersions(4, false, 0, false), KafkaZnodeSchemaVersions.of("2.6-IV0"));
+    assertEquals(
+        new KafkaZnodeSchemaVersions(4, false, 0, false), KafkaZnodeSchemaVersions.of("0.10.2"));
+    assertEquals(
+        new KafkaZnodeSchemaVersions(5, false, 1, false), KafkaZnodeSchemaVersions.of("2.7"));
+    assertEquals(
+        new KafkaZnodeSchemaVersions(5, true, 1, false), KafkaZnodeSchemaVersions.of("2.8-IV1"));
+    assertEquals(
+        new KafkaZnodeSchemaVersions(5, true, 2, true), KafkaZnodeSchemaVersions.of("3.9-IV0"));
+    assertThrows(IllegalArgumentException.class, () -> KafkaZnodeSchemaVersions.of("latest"));
   }
 
   private static byte[] bytes(String text) {

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
 import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkServerAddressesAndTransport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +45,7 @@ final class KafkaClusterZnodeReaderTest extends BrokerMembershipTestBase {
   private void readDuringSessionExpiry(Consumer<KafkaClusterZnodeReader> reading) throws Exception {
     ZkClient client =
         ZkClient.start(
-            ZkServerAddressesAndTransport.tcp(transport, List.of(zookeeper.address())),
+            ZkClientConnectionConfig.tcp(transport, List.of(zookeeper.address())),
             new ZkClientSettings("", 5000),
             tasks::add,
             new NoOpSessionListener());

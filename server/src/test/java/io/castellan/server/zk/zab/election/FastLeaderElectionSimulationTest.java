@@ -171,10 +171,10 @@ class FastLeaderElectionSimulationTest {
 
   @Test
   void doesNotExchangeVotesForeverWithServerThatIsNotInConfig() {
-    ZkElectionCandidateState threeVoterState =
-        new ZkElectionCandidateState(majority(3), 0, 0, false, "");
-    ZkElectionCandidateState fourVoterState =
-        new ZkElectionCandidateState(majority(4), 0, 0, false, "");
+    FastLeaderElectionCandidate threeVoterState =
+        new FastLeaderElectionCandidate(majority(3), 0, 0, false, "");
+    FastLeaderElectionCandidate fourVoterState =
+        new FastLeaderElectionCandidate(majority(4), 0, 0, false, "");
     FastLeaderElection server1 =
         new FastLeaderElection(1, threeVoterState, FastLeaderElectionTimeouts.DEFAULT);
     FastLeaderElection server4 =

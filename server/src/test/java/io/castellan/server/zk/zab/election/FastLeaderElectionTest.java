@@ -182,12 +182,12 @@ class FastLeaderElectionTest {
     return election;
   }
 
-  private static ZkElectionCandidateState candidateState(int voters) {
+  private static FastLeaderElectionCandidate candidateState(int voters) {
     return candidateState(JointQuorumVerifier.of(majorityOf(voters)));
   }
 
-  private static ZkElectionCandidateState candidateState(JointQuorumVerifier quorumVerifier) {
-    return new ZkElectionCandidateState(quorumVerifier, 0, 0, false, "config");
+  private static FastLeaderElectionCandidate candidateState(JointQuorumVerifier quorumVerifier) {
+    return new FastLeaderElectionCandidate(quorumVerifier, 0, 0, false, "config");
   }
 
   private static MajorityQuorumVerifier majorityOf(int voters) {

@@ -12,7 +12,7 @@ import java.util.List;
  * least as recent as a quorum's and contains every committed transaction.
  */
 record NoVoteForOlderLogInvariant(
-    List<SimulatedElectionPeer> servers, SimulatedElectionRecorder recorder)
+    List<SimulatedElectionPeer> servers, SimulatedElectionVoteRecorder recorder)
     implements SimulationInvariant {
   /**
    * Orders votes by how recent their log is: by epoch, then by zxid. It is defined here so that the
@@ -25,7 +25,7 @@ record NoVoteForOlderLogInvariant(
   public void check() {
     for (SimulatedElectionPeer server : servers) {
       FastLeaderElection election = server.election();
-      ZkElectionCandidateState candidateState = recorder.candidateStates.get(server.host.id());
+      FastLeaderElectionCandidate candidateState = recorder.candidateStates.get(server.host.id());
       if (election == null || candidateState == null || server.isObserver()) {
         continue;
       }

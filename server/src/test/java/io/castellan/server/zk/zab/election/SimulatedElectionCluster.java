@@ -2,9 +2,9 @@ package io.castellan.server.zk.zab.election;
 
 import io.castellan.server.simulation.DiscreteEventSimulation;
 import io.castellan.server.simulation.FaultInjector;
-import io.castellan.server.simulation.NetworkFaults;
 import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.simulation.SimulatedNetwork;
+import io.castellan.server.simulation.SimulatedNetworkFaultConfig;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.List;
 final class SimulatedElectionCluster {
   final DiscreteEventSimulation simulation;
   final SimulatedNetwork<SimulatedElectionPeer.Message> links;
-  final SimulatedElectionRecorder recorder = new SimulatedElectionRecorder();
+  final SimulatedElectionVoteRecorder recorder = new SimulatedElectionVoteRecorder();
   final List<SimulatedElectionPeer> servers = new ArrayList<>();
 
   SimulatedElectionCluster(long seed, JointQuorumVerifier quorumVerifier, int observers) {
@@ -33,7 +33,7 @@ final class SimulatedElectionCluster {
               simulation, id, quorumVerifier, !quorumVerifier.isVoter(id), links, recorder));
     }
     simulation.addInvariant(new NoVoteForOlderLogInvariant(servers, recorder));
-    simulation.addInvariant(new VoteValidityInvariant(servers, recorder));
+    simulation.addInvariant(new ElectionVoteValidityInvariant(servers, recorder));
     simulation.addInvariant(new PeerStateMatchesVoteInvariant(servers));
   }
 
@@ -55,7 +55,7 @@ final class SimulatedElectionCluster {
 
   /** Stops link faults and waits until all running servers agree on a leader. */
   long awaitLeader() {
-    links.setFaults(NetworkFaults.NONE);
+    links.setFaults(SimulatedNetworkFaultConfig.NONE);
     simulation.runUntil("all servers follow one leader", 60_000, this::hasStableLeader);
     return servers.get(0).leader();
   }

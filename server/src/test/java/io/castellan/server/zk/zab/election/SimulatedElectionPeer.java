@@ -35,7 +35,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
   private final JointQuorumVerifier quorumVerifier;
   private final boolean observer;
   private final SimulatedNetwork<Message> links;
-  private final SimulatedElectionRecorder recorder;
+  private final SimulatedElectionVoteRecorder recorder;
   private final SimulatedDisk<Void> disk;
   final SimulatedHost host;
   private @Nullable FastLeaderElection election;
@@ -63,7 +63,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
       JointQuorumVerifier quorumVerifier,
       boolean observer,
       SimulatedNetwork<Message> links,
-      SimulatedElectionRecorder recorder) {
+      SimulatedElectionVoteRecorder recorder) {
     this.simulation = simulation;
     this.quorumVerifier = quorumVerifier;
     this.observer = observer;
@@ -137,8 +137,8 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
     }
   }
 
-  private ZkElectionCandidateState candidateState() {
-    return new ZkElectionCandidateState(
+  private FastLeaderElectionCandidate candidateState() {
+    return new FastLeaderElectionCandidate(
         quorumVerifier, readLong("zxid"), readLong("epoch"), observer, "");
   }
 
@@ -146,7 +146,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
     roleGeneration++;
     established = false;
     lastPingMs.clear();
-    ZkElectionCandidateState candidateState = candidateState();
+    FastLeaderElectionCandidate candidateState = candidateState();
     recorder.onElectionStarted(host.id(), candidateState);
     execute(current, current.lookForLeader(candidateState, host.nowMs()));
   }

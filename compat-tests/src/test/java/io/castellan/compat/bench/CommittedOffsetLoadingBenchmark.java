@@ -1,0 +1,149 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.client.AwaitGroupCoordinatorLoad;
+import io.castellan.compat.client.GroupOffsetTestDataWriter;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Measures how long the group coordinator takes to load committed offsets after a restart, in
+ * Castellan and Apache Kafka 3.4.1. The two cases are a million distinct offsets, and millions of
+ * commits to a few offsets.
+ */
+final class CommittedOffsetLoadingBenchmark {
+  private static final int RESTARTS = 3;
+  private static final int PARTITIONS = 1_000;
+  private static final int GROUPS = 1_000;
+
+  /** The number of partition offsets that one group commits before the broker is killed. */
+  private static final int COMMITS = Integer.getInteger("castellan.bench.commits", 2_000_000);
+
+  /** Disables the log cleaner, so that the result does not depend on when it last ran. */
+  private static final List<String> CLEANER_DISABLED = List.of("log.cleaner.enable=false");
+
+  /**
+   * The time to wait between the last offset commit and killing the broker. The wait lets Castellan
+   * checkpoint its group coordinator state, which it does a minute after that state has grown. A
+   * production broker would normally have such a checkpoint, because it accumulates commits much
+   * more slowly than this benchmark.
+   */
+  private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
+
+  private final BenchmarkLoadGenerator loadGenerator;
+
+  CommittedOffsetLoadingBenchmark(BenchmarkLoadGenerator loadGenerator) {
+    this.loadGenerator = loadGenerator;
+  }
+
+  /**
+   * Measures how long the group coordinator takes to load a million distinct offsets, and to load
+   * millions of commits to a few offsets. To count only the loading, each result subtracts the
+   * restart time of a broker that has the same groups but few committed offsets.
+   */
+  void run(Consumer<BenchmarkResult> rows) {
+    rows.accept(
+        BenchmarkResult.atMost(
+            "loading 1,000,000 offsets, s",
+            loadSeconds("apache", BenchmarkMain::startApache),
+            loadSeconds("castellan", BenchmarkMain::startCastellan),
+            0.2));
+    rows.accept(
+        BenchmarkResult.atMost(
+            String.format(Locale.ROOT, "loading %,d commits after kill -9, s", COMMITS),
+            loadSecondsAfterKill("apache", CommittedOffsetLoadingBenchmark::startApache),
+            loadSecondsAfterKill(
+                "castellan",
+                directory ->
+                    ZkAndBrokerProcesses.castellan(directory, CLEANER_DISABLED, List.of())),
+            0.2));
+  }
+
+  private static ZkAndBrokerProcesses startApache(Path directory) {
+    return ZkAndBrokerProcesses.apache(
+        ApacheRelease.KAFKA_3_4_1,
+        directory,
+        CLEANER_DISABLED,
+        BenchmarkMain.ZOOKEEPER_JVM,
+        BenchmarkMain.KAFKA_JVM);
+  }
+
+  private double loadSeconds(String name, Function<Path, ZkAndBrokerProcesses> start) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-offsets")) {
+      Path directory = workspace.directory(name);
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
+        loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
+        commitOffsets(servers, 1, GROUPS, 1);
+      }
+      double baselineSeconds = restartSeconds(directory, start, GROUPS, servers -> {});
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
+        commitOffsets(servers, PARTITIONS, GROUPS, 1);
+      }
+      return restartSeconds(directory, start, GROUPS, servers -> {}) - baselineSeconds;
+    }
+  }
+
+  private double loadSecondsAfterKill(String name, Function<Path, ZkAndBrokerProcesses> start) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-commits")) {
+      Path directory = workspace.directory(name);
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
+        loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
+        commitOffsets(servers, PARTITIONS, 1, 1);
+        ManyPartitionsBenchmark.kill(servers);
+      }
+      double baselineSeconds = restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill);
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
+        commitOffsets(servers, PARTITIONS, 1, COMMITS / PARTITIONS);
+        BenchmarkMain.sleep(IDLE_PERIOD);
+        ManyPartitionsBenchmark.kill(servers);
+      }
+      return restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill) - baselineSeconds;
+    }
+  }
+
+  private void commitOffsets(ZkAndBrokerProcesses servers, int partitions, int groups, int times) {
+    loadGenerator.runKafkaClient(
+        GroupOffsetTestDataWriter.class,
+        servers.bootstrap(),
+        "t",
+        Integer.toString(partitions),
+        Integer.toString(groups),
+        Integer.toString(times));
+  }
+
+  /**
+   * Restarts the servers several times, and returns the shortest time in seconds from process start
+   * until every group can fetch a committed offset.
+   *
+   * @param stopServers called after each measurement. To test a crash, it kills the servers. To
+   *     test a clean shutdown, it does nothing
+   */
+  private double restartSeconds(
+      Path directory,
+      Function<Path, ZkAndBrokerProcesses> start,
+      int groups,
+      Consumer<ZkAndBrokerProcesses> stopServers) {
+    double minSeconds = Double.MAX_VALUE;
+    for (int i = 0; i < RESTARTS; i++) {
+      try (ZkAndBrokerProcesses servers = start.apply(directory)) {
+        double seconds =
+            BenchmarkTarget.seconds(servers.startTime())
+                + Double.parseDouble(
+                    loadGenerator.runKafkaClient(
+                        AwaitGroupCoordinatorLoad.class,
+                        servers.bootstrap(),
+                        "t",
+                        Integer.toString(groups)));
+        minSeconds = Math.min(minSeconds, seconds);
+        stopServers.accept(servers);
+      }
+    }
+    return minSeconds;
+  }
+}

@@ -1,0 +1,44 @@
+package io.castellan.compat.harness;
+
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Checks a server's output for errors, uncaught exceptions and buffer leaks. These fail a test even
+ * if the server's responses were correct.
+ *
+ * @param allowed patterns for the errors that the test causes on purpose
+ */
+record ServerLogErrorScanner(List<Pattern> allowed) {
+  private static final Pattern ERROR_LINE =
+      Pattern.compile("^\\S+ \\S+ ERROR |LEAK:|^Exception in thread ");
+
+  static ServerLogErrorScanner of(String... allowed) {
+    return new ServerLogErrorScanner(Stream.of(allowed).map(Pattern::compile).toList());
+  }
+
+  ServerLogErrorScanner allow(String regex) {
+    return new ServerLogErrorScanner(
+        Stream.concat(allowed.stream(), Stream.of(Pattern.compile(regex))).toList());
+  }
+
+  /**
+   * Scans a server's output for errors, uncaught exceptions and buffer leaks.
+   *
+   * @throws IllegalStateException if it contains unexpected errors; the message lists up to five
+   */
+  void check(String server, String output) {
+    List<String> found =
+        output
+            .lines()
+            .filter(line -> ERROR_LINE.matcher(line).find())
+            .filter(line -> allowed.stream().noneMatch(pattern -> pattern.matcher(line).find()))
+            .limit(5)
+            .toList();
+    if (!found.isEmpty()) {
+      throw new IllegalStateException(
+          server + " logged unexpected errors or buffer leaks:\n" + String.join("\n", found));
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package io.castellan.compat.harness;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A temporary directory with one subdirectory per server, deleted on close unless the {@code
+ * castellan.keep} system property is set.
+ */
+public final class TempServerDirectories implements AutoCloseable {
+  private final Path root;
+  private final AtomicInteger count = new AtomicInteger();
+
+  /** Creates the directory, with {@code name} in its file name for easier identification. */
+  public TempServerDirectories(String name) {
+    try {
+      root = Files.createTempDirectory("castellan-" + name + "-");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Creates and returns a new, empty subdirectory. */
+  public Path directory(String name) {
+    try {
+      return Files.createDirectories(root.resolve(count.incrementAndGet() + "-" + name));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    if (System.getProperty("castellan.keep") != null) {
+      System.err.println("Keeping test directory " + root);
+      return;
+    }
+    try {
+      delete(root);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Deletes {@code directory} recursively. */
+  public static void delete(Path directory) throws IOException {
+    Files.walkFileTree(
+        directory,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
+            Files.delete(file);
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult postVisitDirectory(Path dir, @Nullable IOException e)
+              throws IOException {
+            Files.delete(dir);
+            return FileVisitResult.CONTINUE;
+          }
+        });
+  }
+}

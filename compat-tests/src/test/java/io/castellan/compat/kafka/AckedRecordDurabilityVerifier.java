@@ -1,0 +1,192 @@
+package io.castellan.compat.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.Await;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.LongDeserializer;
+import org.apache.kafka.common.serialization.LongSerializer;
+
+/**
+ * Runs one idempotent acks=all producer per partition. Each writes increasing numbers and continues
+ * through broker failures. Afterwards this class verifies that every acknowledged number is stored
+ * at the offset that the broker returned, in order and without duplicates.
+ */
+final class AckedRecordDurabilityVerifier implements AutoCloseable {
+  private static final Duration READ_TIMEOUT = Await.scaledTimeout(60);
+
+  private final String bootstrap;
+  private final String topic;
+  private final int keyCount;
+  private final List<Map<Long, Long>> acknowledged = new ArrayList<>();
+  private final List<Thread> writers = new ArrayList<>();
+  private final AtomicBoolean stopping = new AtomicBoolean();
+  private final AtomicReference<Exception> failure = new AtomicReference<>();
+
+  /** Starts producing. */
+  AckedRecordDurabilityVerifier(String bootstrap, String topic, int partitions) {
+    this(bootstrap, topic, partitions, 0);
+  }
+
+  /**
+   * Starts producing to a topic that may be compacted.
+   *
+   * @param keyCount the number of distinct keys to cycle through; only the last record of each key
+   *     must survive. If 0, the records have no keys and all must survive
+   */
+  AckedRecordDurabilityVerifier(String bootstrap, String topic, int partitions, int keyCount) {
+    this.bootstrap = bootstrap;
+    this.topic = topic;
+    this.keyCount = keyCount;
+    for (int partition = 0; partition < partitions; partition++) {
+      int writerPartition = partition;
+      Map<Long, Long> offsets = new ConcurrentSkipListMap<>();
+      acknowledged.add(offsets);
+      Thread writer =
+          new Thread(() -> write(writerPartition, offsets), "writer-" + writerPartition);
+      writers.add(writer);
+      writer.start();
+    }
+  }
+
+  private void write(int partition, Map<Long, Long> offsets) {
+    Map<String, Object> config =
+        Map.of(
+            "bootstrap.servers", bootstrap,
+            "acks", "all",
+            "linger.ms", "2",
+            "batch.size", "1000",
+            "request.timeout.ms", "5000",
+            "delivery.timeout.ms", Long.toString(Await.scaledTimeout(120).toMillis()));
+    try (KafkaProducer<Long, Long> producer =
+        new KafkaProducer<>(config, new LongSerializer(), new LongSerializer())) {
+      for (long number = 0; !stopping.get(); number++) {
+        long sent = number;
+        producer.send(
+            new ProducerRecord<>(topic, partition, keyCount == 0 ? null : sent % keyCount, sent),
+            (record, e) -> {
+              if (e == null) {
+                offsets.put(sent, record.offset());
+              } else {
+                failure.compareAndSet(null, e);
+              }
+            });
+        if (number % 20 == 0) {
+          // flush often, so that the records are spread over many small requests and an injected
+          // fault is likely to hit between two of them
+          producer.flush();
+        }
+      }
+    } catch (RuntimeException e) {
+      failure.compareAndSet(null, e);
+    }
+  }
+
+  /** Returns the number of records acknowledged so far. */
+  long count() {
+    return acknowledged.stream().mapToLong(Map::size).sum();
+  }
+
+  /**
+   * Waits until this many more records are acknowledged, or a send fails. The failure is reported
+   * by {@link #stopAndVerify}.
+   */
+  void awaitMore(long more) {
+    long target = count() + more;
+    Await.until(
+        more + " more records",
+        Duration.ofSeconds(60),
+        () -> failure.get() != null || count() >= target);
+  }
+
+  /**
+   * Stops producing and asserts that the topic contains every acknowledged record.
+   *
+   * @return for each partition, a map from offset to the number in that record's value
+   */
+  List<Map<Long, Long>> stopAndVerify() {
+    stop();
+    assertEquals(null, failure.get(), "a send failed");
+    List<Map<Long, Long>> contents = new ArrayList<>();
+    for (int partition = 0; partition < acknowledged.size(); partition++) {
+      contents.add(verifyPartition(partition, new TreeMap<>(acknowledged.get(partition))));
+    }
+    return contents;
+  }
+
+  private Map<Long, Long> verifyPartition(int partition, Map<Long, Long> acked) {
+    String name = topic + "-" + partition;
+    if (keyCount > 0) {
+      acked.keySet().removeIf(number -> acked.containsKey(number + keyCount));
+    }
+    Map<Long, Long> found = read(bootstrap, topic, partition);
+    long last = -1;
+    for (long number : found.values()) {
+      long before = last;
+      assertTrue(number > before, () -> name + ": " + number + " after " + before);
+      last = number;
+    }
+    acked.forEach(
+        (number, offset) ->
+            assertEquals(
+                number, found.get(offset), name + " at " + offset + " of " + found.size()));
+    return found;
+  }
+
+  /**
+   * Reads a partition with read_committed, and returns a map from each offset to the number in that
+   * record's value, in offset order.
+   */
+  static Map<Long, Long> read(String bootstrap, String topic, int partition) {
+    TopicPartition assigned = new TopicPartition(topic, partition);
+    Map<Long, Long> found = new TreeMap<>();
+    try (KafkaConsumer<Long, Long> consumer =
+        new KafkaConsumer<>(
+            Map.of("bootstrap.servers", bootstrap, "isolation.level", "read_committed"),
+            new LongDeserializer(),
+            new LongDeserializer())) {
+      consumer.assign(List.of(assigned));
+      consumer.seekToBeginning(List.of(assigned));
+      long end = consumer.endOffsets(List.of(assigned)).getOrDefault(assigned, -1L);
+      long deadline = System.nanoTime() + READ_TIMEOUT.toNanos();
+      while (consumer.position(assigned) < end) {
+        assertTrue(
+            System.nanoTime() < deadline, () -> assigned + " was not read up to offset " + end);
+        for (ConsumerRecord<Long, Long> record : consumer.poll(Duration.ofMillis(200))) {
+          found.put(record.offset(), record.value());
+        }
+      }
+    }
+    return found;
+  }
+
+  private void stop() {
+    stopping.set(true);
+    for (Thread writer : writers) {
+      try {
+        writer.join();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    stop();
+  }
+}

@@ -1,0 +1,157 @@
+package io.castellan.server.config;
+
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Defines, per kind of key, what {@link LenientPropertiesParser} may strip from or normalize in a
+ * value.
+ */
+enum ConfigValueNormalizationRules {
+  /**
+   * The syntax of plain config values: numbers, names, addresses and lists of them. Comments and
+   * quotes are stripped, and whitespace and punctuation are normalized.
+   */
+  PLAIN,
+  /** A file name. Comments and quotes are stripped. */
+  PATH,
+  /**
+   * A comma-separated list of file names. Full-width commas, as typed on Chinese keyboards, are
+   * also accepted as separators.
+   */
+  PATH_LIST,
+  /**
+   * A name that must match what other programs see, such as {@code broker.rack}. Comments and
+   * quotes are stripped, but the bytes are decoded as ISO-8859-1, as in Apache Kafka and Apache
+   * ZooKeeper.
+   */
+  LABEL,
+  /**
+   * A list of principals, such as {@code super.users}. It is parsed like {@link #LABEL}, but
+   * full-width colons and semicolons are accepted as separators. A value that contains an X.500
+   * distinguished name is taken verbatim.
+   */
+  PRINCIPALS,
+  /**
+   * The syntax of free-text config values, such as distinguished names, rules and regular
+   * expressions. Such values are read verbatim.
+   */
+  FREE_TEXT,
+  /**
+   * The syntax of secret values: passwords, and values of unknown keys, which may be passwords.
+   * Such values are read verbatim and never displayed.
+   */
+  SECRET;
+
+  private static final Set<String> FREE_TEXT_KEYS =
+      Set.of(
+          "ssl.principal.mapping.rules",
+          "sasl.kerberos.principal.to.local.rules",
+          "X509AuthenticationProvider.superUser",
+          "letAnySaslUserDoX",
+          "security.auth_to_local");
+
+  private static final Set<String> PATH_KEYS =
+      Set.of("dataDir", "dataLogDir", "dynamicConfigFile", "oraclePath", "metadata.log.dir");
+
+  /**
+   * Authorizer and client config keys that have plain values but are not among the broker's config
+   * definitions.
+   */
+  private static final Set<String> OTHER_PLAIN_KEYS =
+      Set.of("allow.everyone.if.no.acl.found", "security.protocol", "sasl.mechanism");
+
+  private static final String AUTHORIZER = "authorizer.";
+
+  /**
+   * Returns the syntax rules for parsing the value of a key in server.properties or a client
+   * properties file.
+   */
+  static ConfigValueNormalizationRules ofKafka(String key) {
+    String name = Settings.withoutListener(key);
+    if (ConfigProviderResolver.isProviderDefinitionKey(name)) {
+      return name.endsWith(".class") ? PLAIN : FREE_TEXT;
+    }
+    if (OTHER_PLAIN_KEYS.contains(name) || name.equals(AUTHORIZER + "zookeeper.url")) {
+      return PLAIN;
+    }
+    if (name.equals("super.users")) {
+      return PRINCIPALS;
+    }
+    if (name.equals("log.dirs") || name.equals("log.dir")) {
+      return PATH_LIST;
+    }
+    if (name.startsWith(AUTHORIZER + "zookeeper.")) {
+      name = name.substring(AUTHORIZER.length());
+    }
+    ConfigKey known = ConfigTable.broker().find(name);
+    ConfigValueNormalizationRules syntax = of(name, known);
+    boolean text =
+        known != null && (known.type() == ValueType.STRING || known.type() == ValueType.LIST);
+    boolean label = name.equals("broker.rack") || name.startsWith("sasl.oauthbearer.");
+    return syntax == PLAIN && text && label ? LABEL : syntax;
+  }
+
+  /**
+   * Returns the syntax rules for parsing the value of a key in zoo.cfg or its dynamic config file.
+   */
+  static ConfigValueNormalizationRules ofZooKeeper(String key) {
+    if (Membership.isMembershipKey(key) || key.startsWith("authProvider.")) {
+      return PLAIN;
+    }
+    if (key.equals("superUser") || key.startsWith("superUser.")) {
+      return PRINCIPALS;
+    }
+    ConfigKey known = ConfigTable.zoo().find(key);
+    return of(key, known != null ? known : ConfigTable.zoo().find("zookeeper." + key));
+  }
+
+  private static ConfigValueNormalizationRules of(String name, @Nullable ConfigKey known) {
+    if (FREE_TEXT_KEYS.contains(name)) {
+      return FREE_TEXT;
+    }
+    if (known == null || known.isSensitive()) {
+      return SECRET;
+    }
+    boolean path =
+        PATH_KEYS.contains(name)
+            || name.endsWith(".location")
+            || name.endsWith(".passwordPath")
+            || name.toLowerCase(Locale.ROOT).endsWith(".file");
+    return path ? PATH : PLAIN;
+  }
+
+  /**
+   * Returns the syntax rules for parsing a particular config value. These are normally the rules of
+   * its key, but a principal list that contains a distinguished name is parsed as {@link
+   * #FREE_TEXT}.
+   */
+  ConfigValueNormalizationRules of(String rest) {
+    if (this != PRINCIPALS) {
+      return this;
+    }
+    return rest.split("\\s#", 2)[0].contains("=") ? FREE_TEXT : this;
+  }
+
+  /**
+   * Returns whether values of this syntax are parsed exactly as Apache Kafka and Apache ZooKeeper
+   * parse them, without stripping quotes or trailing comments.
+   */
+  boolean isVerbatim() {
+    return this == FREE_TEXT || this == SECRET;
+  }
+
+  /**
+   * Returns whether the value is a name, such as a rack or a principal, that must match what other
+   * programs see. Such a value is decoded with the same charset as in Apache Kafka and Apache
+   * ZooKeeper.
+   */
+  boolean isName() {
+    return this == LABEL || this == PRINCIPALS;
+  }
+
+  boolean isPath() {
+    return this == PATH || this == PATH_LIST;
+  }
+}

@@ -1,0 +1,166 @@
+package io.castellan.server.kafka.broker;
+
+import static io.castellan.server.kafka.broker.BlockingCalls.await;
+
+import io.castellan.kafka.protocol.net.UnfinishedFrames;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.SocketLimits;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.network.AdvertisedListenerChecker;
+import io.castellan.server.kafka.network.Authorizer;
+import io.castellan.server.kafka.network.ClientConnectionCounts;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
+import io.castellan.server.kafka.network.StartupGate;
+import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.net.NettyTransport;
+import io.netty.util.internal.PlatformDependent;
+import java.io.IOException;
+
+/**
+ * The broker's network layer: event loops, listeners, client quotas and connections to other
+ * brokers. The ports are bound at once, so that early clients wait instead of being refused, but
+ * nothing is read until {@link #accept}, and client requests are held until {@link #open}.
+ */
+final class BrokerNetworkLayer implements AutoCloseable {
+  private final KafkaApiHandlerRegistry apiTable = new KafkaApiHandlerRegistry();
+  private final ClientConnectionCounts clients = new ClientConnectionCounts();
+  private final AdvertisedListenerChecker advertisedChecker = new AdvertisedListenerChecker();
+  private final StartupGate startupGate = new StartupGate();
+  private final String interBrokerListener;
+  private final NettyTransport eventLoops;
+  private final NettyTransport transport;
+  private final Codecs codecs;
+  private final ListenerSecurityManager listenerSecurity;
+  private final ClientQuotaManager quotas;
+  private final DynamicConnectionQuotas connectionQuotas;
+  private final BrokerListenerManager listeners;
+
+  BrokerNetworkLayer(
+      BrokerConfig config,
+      NettyTransport eventLoops,
+      Codecs codecs,
+      BrokerAuthManager security,
+      Clock clock)
+      throws IOException {
+    this.interBrokerListener = config.listeners().interBroker();
+    this.eventLoops = eventLoops;
+    this.codecs = codecs;
+    this.listenerSecurity = security.listenerSecurity();
+    this.transport =
+        eventLoops.withSecurity(listenerSecurity.interBrokerSecurity(interBrokerListener));
+    this.quotas = ClientQuotaLoader.create(config.clients(), clock);
+    this.connectionQuotas = new DynamicConnectionQuotas(config);
+    ListenerContext context = listenerContext(config.sockets(), security.authorizer());
+    this.listeners =
+        new BrokerListenerManager(
+            config.listeners(),
+            new KafkaListenerFactory(
+                config.sockets(), transport, apiTable, codecs, listenerSecurity, context));
+  }
+
+  private ListenerContext listenerContext(SocketLimits sockets, Authorizer authorizer) {
+    long directMemoryShare =
+        Math.max(sockets.requestMaxBytes(), PlatformDependent.maxDirectMemory() / 4);
+    return new ListenerContext(
+        connectionQuotas.quotas(),
+        new QueuedProduceRequestLimiter(
+            sockets.queuedMaxRequests(),
+            sockets.queuedMaxBytes() > 0 ? sockets.queuedMaxBytes() : directMemoryShare),
+        new UnfinishedFrames(directMemoryShare),
+        clients,
+        advertisedChecker,
+        startupGate,
+        authorizer,
+        quotas);
+  }
+
+  KafkaApiHandlerRegistry apiTable() {
+    return apiTable;
+  }
+
+  ClientConnectionCounts clients() {
+    return clients;
+  }
+
+  ClientQuotaManager quotas() {
+    return quotas;
+  }
+
+  DynamicConnectionQuotas connectionQuotas() {
+    return connectionQuotas;
+  }
+
+  BrokerListenerManager listeners() {
+    return listeners;
+  }
+
+  NettyTransport transport() {
+    return transport;
+  }
+
+  InterBrokerTransport interBroker() {
+    return new InterBrokerTransport(transport, codecs, interBrokerListener);
+  }
+
+  /**
+   * Returns the factory for connections between the controller and brokers, which may use a
+   * dedicated control plane listener.
+   */
+  InterBrokerClientFactory controlPlane() {
+    return new InterBrokerClientFactory(
+        listener ->
+            listener.equals(interBrokerListener)
+                ? transport
+                : eventLoops.withSecurity(listenerSecurity.interBrokerSecurity(listener)),
+        codecs);
+  }
+
+  /**
+   * Applies the listener config that is stored in ZooKeeper for this broker.
+   *
+   * @return the object that applies later changes to it
+   */
+  BrokerListenerReconfigurer applyDynamicConfig(BrokerLifecycle lifecycle, Lane maintenanceLane)
+      throws Exception {
+    listeners.reconfigure(
+        listenerSecurity.initialize(
+            await(
+                listenerSecurity.readDynamicConfig(
+                    lifecycle.metadataCache().brokerId(), lifecycle.zkStores().entityAdmin()))));
+    return new BrokerListenerReconfigurer(
+        listenerSecurity, listeners, lifecycle, advertisedChecker, maintenanceLane);
+  }
+
+  /** Starts to accept connections, so that the controller can reach this broker. */
+  void accept() {
+    listeners.accept();
+  }
+
+  /**
+   * Starts to serve clients. The advertised host names are resolved in the background on {@code
+   * maintenanceLane}, because DNS may be slow.
+   */
+  void open(Lane maintenanceLane) {
+    for (BrokerEndpoint endpoint : listeners.advertised()) {
+      maintenanceLane.execute(
+          () ->
+              advertisedChecker.onAdvertised(
+                  endpoint.listener(), endpoint.host(), endpoint.port()));
+    }
+    startupGate.open();
+  }
+
+  /** Closes the listeners and their connections. The event loops keep running. */
+  @Override
+  public void close() {
+    listeners.close();
+  }
+}

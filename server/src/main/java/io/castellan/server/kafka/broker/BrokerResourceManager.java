@@ -1,0 +1,107 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.lane.SharedQueueExecutor;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lanes and other resources of one broker. {@link #close} stops the maintenance lane first, so
+ * that no periodic task touches a closed component, and then the rest in reverse order of creation.
+ */
+final class BrokerResourceManager implements AutoCloseable {
+  /** The number of queued tasks at which a lane rejects new work. */
+  private static final int LANE_CAPACITY = 1 << 17;
+
+  private final Clock clock;
+  private final BiConsumer<Lane, Throwable> onFailure;
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final ReverseOrderResourceCloser maintenance = new ReverseOrderResourceCloser();
+  private final Lane maintenanceLane;
+  private @Nullable LogManager logManager;
+
+  BrokerResourceManager(Clock clock, BiConsumer<Lane, Throwable> onFailure) {
+    this.clock = clock;
+    this.onFailure = onFailure;
+    this.maintenanceLane =
+        maintenance.add(new Lane("log-maintenance", LANE_CAPACITY, clock, onFailure));
+    maintenanceLane.start();
+  }
+
+  Clock clock() {
+    return clock;
+  }
+
+  /** Returns the lane for periodic tasks, which may block briefly on a disk or on DNS. */
+  Lane maintenanceLane() {
+    return maintenanceLane;
+  }
+
+  /** Registers a resource to close with the broker, and returns it. */
+  <T extends AutoCloseable> T add(T resource) {
+    return resources.add(resource);
+  }
+
+  /**
+   * Registers the log manager to be closed with the broker. Call this only after the log manager's
+   * lanes have started.
+   */
+  void addLogManager(LogManager startedLogManager) {
+    logManager = add(startedLogManager);
+  }
+
+  /**
+   * Returns whether a storage lane is still running. After {@link #close}, this means that a lane
+   * is stuck in a write.
+   */
+  boolean isWritingLogs() {
+    return logManager != null && !logManager.isTerminated();
+  }
+
+  /**
+   * Registers a resource to be closed before the maintenance lane stops, because its {@code close}
+   * uses that lane. Returns the resource.
+   */
+  <T extends AutoCloseable> T addMaintenanceTask(T resource) {
+    return maintenance.add(resource);
+  }
+
+  Lane startLane(String name) {
+    Lane lane = createLane(name);
+    lane.start();
+    return add(lane);
+  }
+
+  LaneGroup startLanes(String name, int count) {
+    LaneGroup lanes = createLanes(name, count);
+    lanes.start();
+    return add(lanes);
+  }
+
+  /** Starts a pool of lanes that own no state and may block on disk I/O. */
+  Executor startBlockingPool(String name, int maxThreads) {
+    int cores = Runtime.getRuntime().availableProcessors();
+    return new SharedQueueExecutor(startLanes(name, Math.max(2, Math.min(maxThreads, cores / 2))));
+  }
+
+  /** Creates a lane without starting it. The caller must start and close it. */
+  Lane createLane(String name) {
+    return new Lane(name, LANE_CAPACITY, clock, onFailure);
+  }
+
+  /** Creates a group of lanes without starting them. The caller must start and close them. */
+  LaneGroup createLanes(String name, int count) {
+    return new LaneGroup(name, count, LANE_CAPACITY, clock, onFailure);
+  }
+
+  @Override
+  public void close() {
+    maintenance.close();
+    resources.close();
+  }
+}

@@ -1,0 +1,215 @@
+package io.castellan.server.kafka.group.consumer;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps track of the topics that match a consumer group's subscribed regular expressions. A new
+ * expression is matched immediately. After a metadata change all expressions are matched again
+ * together, at most every few seconds, so that new topics cause a single rebalance. Owned by its
+ * group.
+ */
+final class RegexSubscriptionRefresher {
+  /**
+   * The minimum time between two re-evaluations of the subscribed regular expressions that are
+   * triggered by metadata changes.
+   */
+  private static final int METADATA_CHANGE_DELAY_MS = 10_000;
+
+  /**
+   * The maximum number of distinct subscribed regular expressions per group. Members normally share
+   * one subscription. Each expression requires a scan of all topics and a log record that lists the
+   * matches.
+   */
+  private static final int MAX_REGEXES = 200;
+
+  /**
+   * How long to wait before retrying a subscribed regular expression that is too slow to match
+   * against all topic names within the time limit. The wait doubles after each further timeout.
+   */
+  private static final int INITIAL_BACKOFF_MS = 60_000;
+
+  private final ConsumerGroupPersistentState tables;
+  private final ConsumerTargetAssignmentUpdater targetAssigner;
+  private final ConsumerGroupContext context;
+  private final String groupId;
+  private boolean resolving;
+
+  /**
+   * The regular expressions that were last submitted for matching against topic names and have no
+   * result yet, in the order submitted.
+   */
+  private final Set<String> unresolved = new LinkedHashSet<>();
+
+  /**
+   * The regular expressions that timed out while being matched against topic names, each with its
+   * retry backoff. They are skipped during the backoff, so that they do not hold up the other
+   * expressions.
+   */
+  private final Map<String, Backoff> backoffs = new HashMap<>();
+
+  private @Nullable ClusterImage lastImage;
+  private long lastRefreshMs;
+
+  private record Backoff(long untilMs, long lengthMs) {}
+
+  RegexSubscriptionRefresher(
+      String groupId,
+      ConsumerGroupPersistentState tables,
+      ConsumerTargetAssignmentUpdater targetAssigner,
+      ConsumerGroupContext context) {
+    this.groupId = groupId;
+    this.tables = tables;
+    this.targetAssigner = targetAssigner;
+    this.context = context;
+  }
+
+  /** Returns the error response, or null if a member may subscribe with the expression. */
+  @Nullable ConsumerHeartbeatResult validate(String regex) {
+    Set<String> subscribed = tables.index.regexes();
+    if (regex.isEmpty() || subscribed.contains(regex)) {
+      return null;
+    }
+    if (subscribed.size() >= MAX_REGEXES) {
+      return ConsumerHeartbeatResult.forError(
+          ErrorCode.INVALID_REGULAR_EXPRESSION,
+          "SubscribedTopicRegex is rejected because the group already has the maximum of "
+              + subscribed.size()
+              + " distinct regular expressions.");
+    }
+    return context.regexResolver().isValid(regex)
+        ? null
+        : ConsumerHeartbeatResult.forError(
+            ErrorCode.INVALID_REGULAR_EXPRESSION,
+            "SubscribedTopicRegex `" + regex + "` is not a valid regular expression.");
+  }
+
+  /**
+   * Removes the stored topic matches of regular expressions that no member subscribes to any more.
+   */
+  void removeUnused() {
+    Set<String> unused = new TreeSet<>(tables.regexes.rows().keySet());
+    unused.removeAll(tables.index.regexes());
+    unused.forEach(tables.regexes::remove);
+  }
+
+  /**
+   * Starts matching the subscribed regular expressions against the topic names, if that is due.
+   *
+   * @param isTopicAuthorized tests whether the requesting member may describe a topic
+   */
+  void maybeResolve(Predicate<String> isTopicAuthorized, long nowMs) {
+    Set<String> subscribed = tables.index.regexes();
+    if (!backoffs.isEmpty()) {
+      subscribed = withoutBackedOff(subscribed, nowMs);
+    }
+    if (subscribed.isEmpty() || resolving) {
+      return;
+    }
+    unresolved.retainAll(subscribed);
+    ClusterImage image = context.cluster().get();
+    long sinceRefreshMs = nowMs - lastRefreshMs;
+    if (!unresolved.isEmpty()) {
+      // First resolve the regular expressions that the previous attempt did not get to. If every
+      // attempt started over with all expressions, these might never be reached.
+      resolve(List.copyOf(unresolved), isTopicAuthorized);
+    } else if ((image != lastImage && sinceRefreshMs >= METADATA_CHANGE_DELAY_MS)
+        || sinceRefreshMs >= context.options().regexRefreshMs()) {
+      lastImage = image;
+      lastRefreshMs = nowMs;
+      resolve(subscribed, isTopicAuthorized);
+    } else if (!tables.regexes.rows().keySet().containsAll(subscribed)) {
+      Set<String> newRegexes = new HashSet<>(subscribed);
+      newRegexes.removeAll(tables.regexes.rows().keySet());
+      resolve(newRegexes, isTopicAuthorized);
+    }
+  }
+
+  private Set<String> withoutBackedOff(Set<String> all, long nowMs) {
+    backoffs.keySet().retainAll(all);
+    Set<String> remaining = new LinkedHashSet<>(all);
+    backoffs.forEach(
+        (regex, backoff) -> {
+          if (nowMs < backoff.untilMs) {
+            remaining.remove(regex);
+          } else {
+            unresolved.add(regex);
+          }
+        });
+    return remaining;
+  }
+
+  private void resolve(Collection<String> regexes, Predicate<String> isTopicAuthorized) {
+    resolving = true;
+    unresolved.clear();
+    unresolved.addAll(regexes);
+    context.regexResolver().resolve(groupId, List.copyOf(unresolved), isTopicAuthorized);
+  }
+
+  /**
+   * Records which regular expressions were resolved. If some are left, the first of them was being
+   * matched when the time limit expired, and it moves to the back of the queue. If that expression
+   * used up the whole time limit by itself, it is retried only after a backoff.
+   */
+  private void onResolved(Set<String> resolved, long nowMs) {
+    unresolved.removeAll(resolved);
+    backoffs.keySet().removeAll(resolved);
+    if (!unresolved.isEmpty()) {
+      String first = unresolved.iterator().next();
+      unresolved.remove(first);
+      if (resolved.isEmpty()) {
+        Backoff before = backoffs.get(first);
+        long backoffMs = before == null ? INITIAL_BACKOFF_MS : 2 * before.lengthMs;
+        backoffs.put(first, new Backoff(nowMs + backoffMs, backoffMs));
+      } else {
+        unresolved.add(first);
+      }
+    }
+  }
+
+  /** Returns whether regular expressions are currently being matched against the topic names. */
+  boolean isResolving() {
+    return resolving;
+  }
+
+  /**
+   * Returns a group operation that stores the topics that {@link TopicRegexResolver} matched for
+   * each regular expression.
+   */
+  GroupCoordinatorOperation resultOperation(Map<String, List<String>> topicsByRegex) {
+    return new GroupCoordinatorOperation() {
+      @Override
+      public void apply(long nowMs) {
+        resolving = false;
+        onResolved(topicsByRegex.keySet(), nowMs);
+        topicsByRegex.forEach(
+            (regex, topics) -> {
+              ResolvedRegularExpression before = tables.regexes.get(regex);
+              boolean changed = before == null || !before.topics().equals(topics);
+              if (changed && tables.index.regexes().contains(regex)) {
+                tables.regexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
+                targetAssigner.onChange();
+              }
+            });
+      }
+
+      @Override
+      public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+        unresolved.addAll(topicsByRegex.keySet());
+        targetAssigner.onRollback();
+      }
+    };
+  }
+}

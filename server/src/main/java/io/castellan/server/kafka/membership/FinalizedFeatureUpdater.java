@@ -1,0 +1,130 @@
+package io.castellan.server.kafka.membership;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.metadata.FinalizedFeatures;
+import io.castellan.server.kafka.zk.data.BrokerZnode;
+import io.castellan.server.kafka.zk.data.FeatureZnode;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.zk.protocol.KeeperError;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Updates the cluster's finalized features in ZooKeeper. Thread-safe; callbacks run on the
+ * controller lane.
+ */
+public final class FinalizedFeatureUpdater {
+  private final RetryingZkClient znodes;
+  private final Executor lane;
+  private final KafkaZnodeSchemaVersions format;
+  private final Consumer<ClusterMetadataDelta> publish;
+  private final Runnable flushPublished;
+
+  /** Receives the feature levels that the live brokers support. */
+  public interface SupportedFeaturesCallback {
+    /**
+     * Receives the feature levels that the live brokers support.
+     *
+     * @param brokers one map of feature ranges per broker, empty if its registration znode cannot
+     *     be parsed; null if the brokers cannot be listed
+     */
+    void accept(@Nullable List<Map<String, BrokerZnode.FeatureRange>> brokers);
+  }
+
+  /**
+   * Creates the feature admin.
+   *
+   * @param flushPublished makes pending metadata changes visible immediately, instead of when the
+   *     lane has run all its queued tasks
+   */
+  FinalizedFeatureUpdater(
+      RetryingZkClient znodes,
+      Executor lane,
+      KafkaZnodeSchemaVersions format,
+      Consumer<ClusterMetadataDelta> publish,
+      Runnable flushPublished) {
+    this.znodes = znodes;
+    this.lane = lane;
+    this.format = format;
+    this.publish = publish;
+    this.flushPublished = flushPublished;
+  }
+
+  /** Reads the supported feature levels of all live brokers. */
+  public void readSupportedFeatures(SupportedFeaturesCallback done) {
+    lane.execute(
+        () ->
+            znodes.children(
+                BrokerZnode.PARENT,
+                false,
+                result -> {
+                  if (result.isOk()) {
+                    readSupportedFeatures(result.get().children(), done);
+                  } else {
+                    done.accept(null);
+                  }
+                }));
+  }
+
+  private void readSupportedFeatures(List<String> names, SupportedFeaturesCallback done) {
+    List<Map<String, BrokerZnode.FeatureRange>> brokers = new ArrayList<>();
+    znodes.forEach(
+        names,
+        (name, next) ->
+            znodes.read(
+                BrokerZnode.PARENT + "/" + name,
+                false,
+                result -> {
+                  if (result.isOk()) {
+                    BrokerZnode broker =
+                        KafkaClusterZnodeReader.parseOrNull(
+                            result,
+                            node -> BrokerZnode.decode(BrokerZnode.parseId(name), node.data()));
+                    brokers.add(broker == null ? Map.of() : broker.features());
+                  }
+                  next.run();
+                }),
+        () -> done.accept(brokers));
+  }
+
+  /**
+   * Writes the finalized features unless they have changed since they were read.
+   *
+   * @param expected the features that the update is based on
+   * @param done receives {@code NONE}, {@code INVALID_UPDATE_VERSION} or {@code REQUEST_TIMED_OUT}
+   */
+  public void set(
+      FinalizedFeatures expected, Map<String, Integer> levels, Consumer<ErrorCode> done) {
+    byte[] data = new FeatureZnode(true, levels).encode(format);
+    lane.execute(
+        () ->
+            znodes.write(
+                FeatureZnode.PATH,
+                data,
+                (int) expected.epoch(),
+                written -> {
+                  if (written.isOk()) {
+                    ClusterMetadataDelta delta = new ClusterMetadataDelta();
+                    delta.setFeatures(
+                        new FinalizedFeatures(written.get().stat().version(), levels));
+                    publish.accept(delta);
+                    // Update this broker's metadata cache before responding, because the client may
+                    // describe the features right after the response.
+                    flushPublished.run();
+                    done.accept(ErrorCode.NONE);
+                  } else {
+                    done.accept(
+                        written.error() == KeeperError.BAD_VERSION
+                            ? ErrorCode.INVALID_UPDATE_VERSION
+                            : ErrorCode.REQUEST_TIMED_OUT);
+                  }
+                }));
+  }
+}

@@ -1,0 +1,144 @@
+package io.castellan.server.kafka.metadata;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes from one {@link ClusterImage} to the next. Anything not set stays unchanged. Built by
+ * one owner and read-only afterwards.
+ */
+public final class ClusterMetadataDelta {
+  private final Map<String, TopicImage> topics = new HashMap<>();
+  private final Set<String> removedTopics = new HashSet<>();
+  private final Map<String, Map<String, String>> topicConfigs = new HashMap<>();
+  private final Map<String, Map<String, String>> brokerConfigs = new HashMap<>();
+  private final Map<String, Map<String, String>> userConfigs = new HashMap<>();
+  private final Map<String, Map<String, String>> entityConfigs = new HashMap<>();
+  private @Nullable FinalizedFeatures features;
+  private @Nullable SortedMap<Integer, BrokerImage> brokers;
+  private @Nullable Integer controllerId;
+
+  /** Replaces the set of live brokers. */
+  public void setBrokers(Map<Integer, BrokerImage> live) {
+    brokers = new TreeMap<>(live);
+  }
+
+  /** Sets the controller ID, or -1 for none. */
+  public void setController(int brokerId) {
+    controllerId = brokerId;
+  }
+
+  /** Adds a topic or replaces its partitions. */
+  public void putTopic(TopicImage topic) {
+    removedTopics.remove(topic.name());
+    topics.put(topic.name(), topic);
+  }
+
+  public void removeTopic(String topic) {
+    topics.remove(topic);
+    removedTopics.add(topic);
+  }
+
+  /** Replaces a topic's config. */
+  public void putTopicConfig(String topic, Map<String, String> config) {
+    topicConfigs.put(topic, config);
+  }
+
+  /** Replaces a broker's config. The ID {@code <default>} is the cluster-wide default. */
+  public void putBrokerConfig(String brokerId, Map<String, String> config) {
+    brokerConfigs.put(brokerId, config);
+  }
+
+  /** Replaces a user's config. */
+  public void putUserConfig(String user, Map<String, String> config) {
+    userConfigs.put(user, config);
+  }
+
+  /**
+   * Replaces the config of a client, IP address or group.
+   *
+   * @param path the path under {@code /config}, such as {@code users/alice/clients/app}
+   */
+  public void putEntityConfig(String path, Map<String, String> config) {
+    entityConfigs.put(path, config);
+  }
+
+  /** Sets the finalized features. */
+  public void setFeatures(FinalizedFeatures finalized) {
+    features = finalized;
+  }
+
+  /** Merges a later delta into this one. */
+  public void merge(ClusterMetadataDelta later) {
+    later.removedTopics.forEach(this::removeTopic);
+    later.topics.values().forEach(this::putTopic);
+    topicConfigs.putAll(later.topicConfigs);
+    brokerConfigs.putAll(later.brokerConfigs);
+    userConfigs.putAll(later.userConfigs);
+    entityConfigs.putAll(later.entityConfigs);
+    if (later.features != null) {
+      features = later.features;
+    }
+    if (later.brokers != null) {
+      brokers = later.brokers;
+    }
+    if (later.controllerId != null) {
+      controllerId = later.controllerId;
+    }
+  }
+
+  public boolean isEmpty() {
+    return topics.isEmpty()
+        && removedTopics.isEmpty()
+        && topicConfigs.isEmpty()
+        && brokerConfigs.isEmpty()
+        && userConfigs.isEmpty()
+        && entityConfigs.isEmpty()
+        && features == null
+        && brokers == null
+        && controllerId == null;
+  }
+
+  /** Returns the new and changed topics by name. */
+  public Map<String, TopicImage> topics() {
+    return topics;
+  }
+
+  public Set<String> removedTopics() {
+    return removedTopics;
+  }
+
+  Map<String, Map<String, String>> topicConfigs() {
+    return topicConfigs;
+  }
+
+  Map<String, Map<String, String>> brokerConfigs() {
+    return brokerConfigs;
+  }
+
+  Map<String, Map<String, String>> userConfigs() {
+    return userConfigs;
+  }
+
+  Map<String, Map<String, String>> entityConfigs() {
+    return entityConfigs;
+  }
+
+  @Nullable FinalizedFeatures features() {
+    return features;
+  }
+
+  /** Returns all live brokers by ID, or null if they are unchanged. */
+  public @Nullable SortedMap<Integer, BrokerImage> brokers() {
+    return brokers;
+  }
+
+  @Nullable Integer controllerId() {
+    return controllerId;
+  }
+}

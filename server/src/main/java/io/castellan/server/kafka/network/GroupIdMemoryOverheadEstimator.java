@@ -1,0 +1,73 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
+import io.castellan.kafka.protocol.message.DeleteShareGroupState;
+import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
+import io.castellan.kafka.protocol.message.InitializeShareGroupState;
+import io.castellan.kafka.protocol.message.OffsetCommit;
+import io.castellan.kafka.protocol.message.OffsetDelete;
+import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.kafka.protocol.message.ReadShareGroupState;
+import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
+import io.castellan.kafka.protocol.message.TxnOffsetCommit;
+import io.castellan.kafka.protocol.message.WriteShareGroupState;
+
+/**
+ * Estimates the memory taken by copies of a long group ID. Some requests carry the ID once, but the
+ * broker copies it into a key for each partition. The request decoding limits do not account for
+ * these copies.
+ */
+final class GroupIdMemoryOverheadEstimator {
+  /**
+   * The minimum number of entries, such as partitions, that a request must have before the copies
+   * of its group ID are counted. Fewer copies take negligible memory even for the longest group ID.
+   */
+  private static final int MIN_ENTRIES = 64;
+
+  /**
+   * The group ID length that the {@link KafkaRequestResourceLimits#BYTES_PER_ENTRY} memory estimate
+   * already allows for. Only longer IDs are charged extra.
+   */
+  private static final int TYPICAL_ID_LENGTH = 64;
+
+  private GroupIdMemoryOverheadEstimator() {}
+
+  /**
+   * Estimates the extra heap that a request needs because an unusually long group ID is copied once
+   * for each of its partitions.
+   */
+  static long extraBytes(Record request, int entries) {
+    return entries < MIN_ENTRIES
+        ? 0
+        : (long) entries * Math.max(0, groupIdLength(request) - TYPICAL_ID_LENGTH);
+  }
+
+  private static int groupIdLength(Record request) {
+    if (request instanceof OffsetFetch.Request fetch) {
+      return Math.max(
+          fetch.groupId().length(),
+          fetch.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0));
+    } else if (request instanceof DescribeShareGroupOffsets.Request describe) {
+      return describe.groups().stream().mapToInt(group -> group.groupId().length()).max().orElse(0);
+    } else if (request instanceof OffsetCommit.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof TxnOffsetCommit.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof OffsetDelete.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof AlterShareGroupOffsets.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof InitializeShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof ReadShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof ReadShareGroupStateSummary.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof WriteShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
+    } else if (request instanceof DeleteShareGroupState.Request groupRequest) {
+      return groupRequest.groupId().length();
+    }
+    return 0;
+  }
+}

@@ -1,0 +1,119 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.SyncGroup;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.net.OneShotResponseHandle;
+import io.netty.channel.Channel;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Bounds how long JoinGroup and SyncGroup keep a connection open after the client has stopped
+ * sending. They wait for other members, possibly for minutes, and the client may be gone. After a
+ * grace period the response is REBALANCE_IN_PROGRESS, on which a live client rejoins; the
+ * coordinator's own response is then discarded. Owned by the connection's event loop.
+ */
+final class HalfClosedConnectionRebalanceTimeout {
+  /**
+   * How long a JoinGroup or SyncGroup request may stay pending after the client has half-closed the
+   * connection. It is longer than an ordinary rebalance, including {@code
+   * group.initial.rebalance.delay.ms}.
+   */
+  static final long GRACE_MS = 10_000;
+
+  private static final short ERROR = ErrorCode.REBALANCE_IN_PROGRESS.code();
+
+  private record DelayedRequest(
+      RequestHeader header, String memberId, OneShotResponseHandle responseSlot) {}
+
+  private final Codecs codecs;
+
+  /**
+   * The connection's most recent JoinGroup and SyncGroup requests. Every such request that still
+   * awaits a response is among them. Timing out one that has already completed is harmless, because
+   * the second response is ignored.
+   */
+  private final ArrayDeque<DelayedRequest> recentRequests = new ArrayDeque<>(0);
+
+  private boolean inputClosed;
+
+  HalfClosedConnectionRebalanceTimeout(Codecs codecs) {
+    this.codecs = codecs;
+  }
+
+  /**
+   * Tracks a JoinGroup or SyncGroup request that is about to be handled, and ignores all others.
+   */
+  void onRequest(
+      Channel channel, RequestHeader header, Record request, OneShotResponseHandle responseSlot) {
+    if (header.apiKey() != ApiKey.JOIN_GROUP && header.apiKey() != ApiKey.SYNC_GROUP) {
+      return;
+    }
+    DelayedRequest delayed =
+        new DelayedRequest(
+            header, request instanceof JoinGroup.Request join ? join.memberId() : "", responseSlot);
+    if (inputClosed) {
+      expireLater(channel, delayed);
+      return;
+    }
+    if (recentRequests.size() == KafkaConnection.MAX_OUTSTANDING) {
+      recentRequests.removeFirst();
+    }
+    recentRequests.addLast(delayed);
+  }
+
+  void onInputClosed(Channel channel) {
+    inputClosed = true;
+    recentRequests.forEach(delayed -> expireLater(channel, delayed));
+    recentRequests.clear();
+  }
+
+  private void expireLater(Channel channel, DelayedRequest delayed) {
+    Future<?> timer =
+        channel
+            .eventLoop()
+            .schedule(() -> expire(channel, delayed), GRACE_MS, TimeUnit.MILLISECONDS);
+    channel.closeFuture().addListener(closed -> timer.cancel(false));
+  }
+
+  private void expire(Channel channel, DelayedRequest delayed) {
+    short version = delayed.header().apiVersion();
+    if (delayed.header().apiKey() == ApiKey.JOIN_GROUP) {
+      send(
+          channel,
+          delayed,
+          codecs.of(JoinGroup.Response.class, version),
+          new JoinGroup.Response(0, ERROR, -1, null, "", "", false, delayed.memberId(), List.of()));
+    } else {
+      send(
+          channel,
+          delayed,
+          codecs.of(SyncGroup.Response.class, version),
+          new SyncGroup.Response(0, ERROR, null, null, Bytes.EMPTY));
+    }
+  }
+
+  private static <R extends Record> void send(
+      Channel channel, DelayedRequest delayed, Codec<R> codec, R response) {
+    RequestHeader header = delayed.header();
+    delayed
+        .responseSlot()
+        .send(
+            OutboundFrame.response(
+                channel.alloc(),
+                header.apiKey(),
+                header.apiVersion(),
+                header.correlationId(),
+                codec,
+                response));
+  }
+}

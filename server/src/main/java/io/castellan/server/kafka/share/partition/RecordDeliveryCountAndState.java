@@ -1,0 +1,30 @@
+package io.castellan.server.kafka.share.partition;
+
+/**
+ * A record's delivery count and state, ordered by progress: a higher delivery count wins, and for
+ * equal counts the later state wins. Duplicate or delayed writes therefore change nothing, as in
+ * Apache Kafka.
+ */
+public record RecordDeliveryCountAndState(short count, RecordState state)
+    implements Comparable<RecordDeliveryCountAndState> {
+
+  /**
+   * Merges a state batch into the known states, keeping the more advanced state for each offset.
+   */
+  public static void merge(
+      OffsetRangeMap<RecordDeliveryCountAndState> states,
+      SharePartitionStateBatch batch,
+      long startOffset) {
+    RecordDeliveryCountAndState incoming =
+        new RecordDeliveryCountAndState(batch.deliveryCount(), batch.state());
+    states.update(
+        Math.max(batch.firstOffset(), startOffset),
+        batch.lastOffset(),
+        before -> before == null || before.compareTo(incoming) < 0 ? incoming : before);
+  }
+
+  @Override
+  public int compareTo(RecordDeliveryCountAndState other) {
+    return count != other.count ? Short.compare(count, other.count) : state.compareTo(other.state);
+  }
+}

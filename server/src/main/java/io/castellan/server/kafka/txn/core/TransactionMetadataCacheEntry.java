@@ -1,0 +1,116 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The transaction coordinator's in-memory state of one transactional id. Owned by its shard. */
+final class TransactionMetadataCacheEntry {
+  final String id;
+
+  /** The committed metadata; null while the first record is being written. */
+  @Nullable TransactionMetadata current;
+
+  /**
+   * Whether a state transition is being written. Until it completes, other requests wait briefly or
+   * get {@code CONCURRENT_TRANSACTIONS}.
+   */
+  boolean writing;
+
+  /**
+   * The producer id before the last epoch bump by InitProducerId or EndTxn, used to recognize
+   * retries. As in Apache Kafka it is not persisted, so a retry that reaches a new coordinator is
+   * fenced.
+   */
+  long lastProducerId = RecordBatch.NO_PRODUCER_ID;
+
+  /**
+   * The producer epoch before the last epoch bump. Together with {@link #lastProducerId}, it
+   * identifies a retried request.
+   */
+  short lastEpoch = RecordBatch.NO_PRODUCER_EPOCH;
+
+  /** The partitions that have not yet acknowledged the transaction marker. */
+  final Set<TopicPartition> partitionsAwaitingMarker = new HashSet<>();
+
+  /** The number of failed attempts to complete the transaction. */
+  int failures;
+
+  /**
+   * The time of the next attempt to complete the transaction; {@link Long#MAX_VALUE} if none is
+   * scheduled.
+   */
+  long retryAtMs = Long.MAX_VALUE;
+
+  /** The deferred requests, in deadline order; see {@link DeferredTxnCoordinatorRequests}. */
+  final ArrayDeque<DeferredTxnCoordinatorRequests.DeferredRequest> waiting = new ArrayDeque<>(0);
+
+  private final DeferredTxnCoordinatorRequests waiters;
+  private final BooleanSupplier useV1Records;
+
+  /**
+   * Creates an entry.
+   *
+   * @param useV1Records whether to write version 1 records; see {@link
+   *     TransactionStateRecordSerde#of}
+   */
+  TransactionMetadataCacheEntry(
+      String id, DeferredTxnCoordinatorRequests waiters, BooleanSupplier useV1Records) {
+    this.id = id;
+    this.waiters = waiters;
+    this.useV1Records = useV1Records;
+  }
+
+  /**
+   * The callback that runs when a state transition has been written to the transaction log or has
+   * failed.
+   */
+  interface WriteCallback {
+    /**
+     * Handles the result of the write.
+     *
+     * @param error {@link ErrorCode#NONE} if the transition is committed and applied; otherwise the
+     *     error for the client
+     */
+    void onWritten(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses next);
+  }
+
+  /** Writes a state transition and applies it once it is committed. */
+  void write(TransactionMetadata next, CoordinatorRecordsAndResponses out, WriteCallback callback) {
+    writing = true;
+    out.append(
+        List.of(TransactionStateRecordSerde.of(next, useV1Records.getAsBoolean())),
+        (error, nowMs, effects) -> {
+          writing = false;
+          if (error == ErrorCode.NONE) {
+            current = next;
+          }
+          callback.onWritten(toCoordinatorError(error), nowMs, effects);
+          waiters.onChange(this, nowMs, effects);
+        });
+  }
+
+  /**
+   * Converts the error from appending to the transaction log into the error that the coordinator
+   * returns to the producer.
+   */
+  static ErrorCode toCoordinatorError(ErrorCode appendError) {
+    return switch (appendError) {
+      case UNKNOWN_TOPIC_OR_PARTITION,
+          NOT_ENOUGH_REPLICAS,
+          NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+          REQUEST_TIMED_OUT ->
+          ErrorCode.COORDINATOR_NOT_AVAILABLE;
+      case NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR -> ErrorCode.NOT_COORDINATOR;
+      case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE -> ErrorCode.UNKNOWN_SERVER_ERROR;
+      default -> appendError;
+    };
+  }
+}

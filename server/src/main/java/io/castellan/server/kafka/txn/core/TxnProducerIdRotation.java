@@ -1,0 +1,47 @@
+package io.castellan.server.kafka.txn.core;
+
+import io.castellan.kafka.protocol.record.RecordBatch;
+
+/**
+ * The transaction V2 (KIP-890) state of a transactional id. Every commit or abort bumps the
+ * producer epoch, and an exhausted epoch rotates the producer id.
+ *
+ * @param bumpsEpoch whether the last change used transaction V2
+ * @param previousProducerId the producer id that the last rotation replaced; -1 for none
+ * @param nextProducerId the producer id that takes over when the transaction completes; -1 if it
+ *     stays the same
+ */
+record TxnProducerIdRotation(boolean bumpsEpoch, long previousProducerId, long nextProducerId) {
+  /**
+   * The state of a producer that uses transaction V1, in which ending a transaction does not bump
+   * the epoch.
+   */
+  static final TxnProducerIdRotation NONE =
+      new TxnProducerIdRotation(false, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
+
+  /**
+   * The state of a producer that uses transaction V2 and whose producer id is not being replaced.
+   */
+  static final TxnProducerIdRotation BUMP =
+      new TxnProducerIdRotation(true, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_ID);
+
+  static TxnProducerIdRotation of(boolean bumpsEpoch) {
+    return bumpsEpoch ? BUMP : NONE;
+  }
+
+  /**
+   * Returns the transaction V2 state for a producer that switches to {@code nextProducerId} when
+   * its current transaction completes.
+   */
+  static TxnProducerIdRotation withNextProducerId(long nextProducerId) {
+    return new TxnProducerIdRotation(true, RecordBatch.NO_PRODUCER_ID, nextProducerId);
+  }
+
+  boolean hasPreviousProducerId() {
+    return previousProducerId != RecordBatch.NO_PRODUCER_ID;
+  }
+
+  boolean hasNextProducerId() {
+    return nextProducerId != RecordBatch.NO_PRODUCER_ID;
+  }
+}

@@ -1,0 +1,165 @@
+package io.castellan.server.zk.quorum;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.store.QuorumPeerStorage;
+import io.castellan.server.zk.store.TxnLogDiffSyncSource;
+import io.castellan.server.zk.store.ZabEpochFiles;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.zab.PeerEpochsAndZxidRange;
+import io.castellan.server.zk.zab.ZabAction;
+import io.castellan.server.zk.zab.Zxid;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes the Zab actions that need the disk, and caches the quorum peer's persisted epochs. Later
+ * actions wait until the disk operation completes. Owned by the ensemble lane.
+ */
+public final class ZabDiskActionExecutor {
+  private static final Logger log = LoggerFactory.getLogger(ZabDiskActionExecutor.class);
+
+  private final ZkWritePipeline pipeline;
+  private final Lane snapshotLane;
+  private final QuorumPeerStorage store;
+  private long acceptedEpoch;
+  private long currentEpoch;
+  private boolean needsFullSync;
+
+  /**
+   * Creates the manager and reads the epoch files.
+   *
+   * @param snapshotLane writes snapshots
+   * @param store the data directories, not yet in use by any other thread
+   */
+  public ZabDiskActionExecutor(
+      ZkWritePipeline pipeline, Lane snapshotLane, QuorumPeerStorage store) {
+    this.pipeline = pipeline;
+    this.snapshotLane = snapshotLane;
+    this.store = store;
+    ZabEpochFiles.Epochs epochs = store.epochs().recover(pipeline.tree().lastZxid());
+    this.acceptedEpoch = epochs.accepted();
+    this.currentEpoch = epochs.current();
+  }
+
+  /** Returns a source for syncing learners from the transaction log. */
+  TxnLogDiffSyncSource syncSource(double logSizeFactor) {
+    return store.syncSource(logSizeFactor);
+  }
+
+  long currentEpoch() {
+    return currentEpoch;
+  }
+
+  /**
+   * Returns the error to report when this server's data directory belongs to another ensemble.
+   *
+   * @param epoch the leader's epoch
+   */
+  StorageException foreignDataError(long epoch) {
+    return store.epochs().foreignDataError(epoch);
+  }
+
+  /** Returns the epochs and zxids with which this server starts as leader, follower or observer. */
+  PeerEpochsAndZxidRange diskState(long serverId) {
+    return new PeerEpochsAndZxidRange(
+        serverId,
+        acceptedEpoch,
+        currentEpoch,
+        pipeline.tree().lastZxid(),
+        store.oldestZxid(),
+        needsFullSync);
+  }
+
+  /**
+   * Starts an action that needs the disk.
+   *
+   * @param next runs on the ensemble lane when the action completes
+   * @return whether the action has already completed
+   */
+  boolean begin(ZabAction action, Runnable next) {
+    if (action instanceof ZabAction.RequireFullSync) {
+      needsFullSync = true;
+      return true;
+    }
+    if (action instanceof ZabAction.Fsync) {
+      pipeline.onLogLane(() -> ZabDiskActionExecutor::noOp, next);
+    } else if (action instanceof ZabAction.WriteAcceptedEpoch write) {
+      pipeline.onLogLane(
+          () -> {
+            store.epochs().writeAcceptedEpoch(write.epoch());
+            return () -> acceptedEpoch = write.epoch();
+          },
+          next);
+    } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
+      pipeline.onLogLane(
+          () -> {
+            store.epochs().writeCurrentEpoch(write.epoch());
+            return () -> currentEpoch = write.epoch();
+          },
+          next);
+    } else if (action instanceof ZabAction.TruncateTo truncate) {
+      afterSnapshots(() -> truncate(truncate.zxid()), next);
+    } else if (action instanceof ZabAction.InstallSnapshot install) {
+      afterSnapshots(() -> install(install.image()), next);
+    } else {
+      throw new IllegalStateException(
+          "Unexpected action " + action + ", which is not a disk action");
+    }
+    return false;
+  }
+
+  /** Runs the task after everything logged so far is fsynced. */
+  void afterFsync(Runnable next) {
+    pipeline.onLogLane(() -> ZabDiskActionExecutor::noOp, next);
+  }
+
+  /**
+   * Does nothing. It is the completion step of a disk task whose only purpose is to wait for an
+   * fsync.
+   */
+  private static void noOp() {}
+
+  /**
+   * Waits for any snapshot in progress to finish, then runs a task that replaces data files.
+   * Otherwise that snapshot could be written to disk after the state it contains had been
+   * discarded.
+   */
+  private void afterSnapshots(Supplier<Runnable> diskTask, Runnable next) {
+    Lane lane = pipeline.lane();
+    pipeline.rollLog();
+    snapshotLane.execute(() -> lane.execute(() -> pipeline.onLogLane(diskTask, next)));
+  }
+
+  /**
+   * Truncates the transaction log and reloads the data tree, on the txnlog lane. Returns a task
+   * that installs the reloaded tree on the ensemble lane.
+   */
+  private Runnable truncate(long zxid) {
+    log.info("Truncating the transaction log on TRUNC from the leader zxid={}", Zxid.hex(zxid));
+    ZnodeTree truncatedTree = new ZnodeTree(pipeline.tree().image().options());
+    store.truncate(zxid, truncatedTree);
+    return () -> pipeline.replaceTree(truncatedTree, zxid);
+  }
+
+  /**
+   * Replaces the data on disk with the leader's snapshot, on the txnlog lane. Returns a task that
+   * installs the new data tree on the ensemble lane.
+   */
+  private Runnable install(ZkSnapshotContents image) {
+    log.info(
+        "Replacing the local ZooKeeper data with a snapshot from the leader zxid={} nodes={}",
+        Zxid.hex(image.zxid()),
+        image.tree().count());
+    store.install(image);
+    ZnodeTree loaded = new ZnodeTree(image.tree().options());
+    loaded.load(image);
+    return () -> {
+      needsFullSync = false;
+      pipeline.replaceTree(loaded, image.zxid());
+    };
+  }
+}

@@ -1,0 +1,22 @@
+package io.castellan.server.zk.request;
+
+import io.castellan.server.zk.session.TrackedZkSession;
+
+/** Notified on the ensemble lane when a session is attached to or detached from a connection. */
+public interface ZkSessionConnectionListener {
+  /** A listener that does nothing. */
+  ZkSessionConnectionListener NONE =
+      new ZkSessionConnectionListener() {
+        @Override
+        public void onAttached(ZkServerConnectionState client, TrackedZkSession session) {}
+
+        @Override
+        public void onDetached(ZkServerConnectionState client, TrackedZkSession session) {}
+      };
+
+  /** Called when a connection has created or resumed a session. */
+  void onAttached(ZkServerConnectionState client, TrackedZkSession session);
+
+  /** Called when a connection with a session has closed or is about to close. */
+  void onDetached(ZkServerConnectionState client, TrackedZkSession session);
+}

@@ -1,0 +1,112 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
+import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.zab.Zxid;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The storage operations that only a quorum peer needs: epoch files, TRUNC and SNAP. Owned by the
+ * txnlog lane. The history may be changed only while no log is open and no snapshot is being
+ * written.
+ */
+public final class QuorumPeerStorage {
+  private final ZkDataDirLayout layout;
+  private final ZkRecoveryConfig config;
+  private final LongSupplier nanoTime;
+  private final Consumer<ZkSnapshotContents> snapshotWriter;
+  private final ZabEpochFiles epochs;
+  private final MissingZkDataFileDetector recoveryFiles;
+  private final UnmountedDataDirDetector volumes;
+
+  /**
+   * Creates the store.
+   *
+   * @param snapshotWriter writes and fsyncs a snapshot
+   */
+  QuorumPeerStorage(
+      ZkDataDirLayout layout,
+      ZkRecoveryConfig config,
+      LongSupplier nanoTime,
+      Consumer<ZkSnapshotContents> snapshotWriter,
+      TxnLog txnLog) {
+    this.volumes = txnLog.volumes();
+    this.recoveryFiles = txnLog.recoveryFiles();
+    this.layout = layout;
+    this.config = config;
+    this.nanoTime = nanoTime;
+    this.snapshotWriter = snapshotWriter;
+    this.epochs = new ZabEpochFiles(layout.snapshotDirectory(), volumes::ensureDirectories);
+  }
+
+  public ZabEpochFiles epochs() {
+    return epochs;
+  }
+
+  /**
+   * Returns a source for syncing learners from the transaction log.
+   *
+   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
+   *     of the snapshot size
+   */
+  public TxnLogDiffSyncSource syncSource(double logSizeFactor) {
+    return new TxnLogDiffSyncSource(
+        layout, config.maxLengthBytes(), logSizeFactor, recoveryFiles::lostThroughZxid);
+  }
+
+  /**
+   * Returns the lowest zxid that {@link #truncate} accepts. This is the zxid of the oldest snapshot
+   * whose later transaction logs are all still on disk, or {@link Long#MAX_VALUE} if there is no
+   * such snapshot.
+   */
+  public long oldestZxid() {
+    volumes.ensureDirectories();
+    long lostThroughZxid = recoveryFiles.lostThroughZxid();
+    return layout.snapshots().stream()
+        .mapToLong(ZkDataDirLayout.ZxidFile::zxid)
+        .filter(zxid -> zxid >= lostThroughZxid)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Discards all transactions after {@code zxid}.
+   *
+   * @param tree the tree into which the remaining state is loaded
+   * @throws StorageException if the disk fails, or the remaining history does not end at that zxid
+   */
+  public void truncate(long zxid, ZnodeTree tree) {
+    TxnLogTruncator.truncate(layout, zxid, config.maxLengthBytes());
+    new ZkDataRecovery(layout, config, nanoTime).recover(new DigestVerifyingDataTreeLoader(tree));
+    recoveryFiles.rescan(layout, tree.lastZxid());
+    boolean isEpochStart = zxid == Zxid.first(Zxid.epoch(zxid));
+    if (tree.lastZxid() != zxid && !isEpochStart) {
+      throw StorageException.invalidState(
+          layout.logDirectory(),
+          "cannot truncate the transaction log to zxid "
+              + Zxid.hex(zxid)
+              + " because the log does not contain it; the previous zxid is "
+              + Zxid.hex(tree.lastZxid())
+              + ". Move this server's version-2 directories away to resync it from the leader");
+    }
+  }
+
+  /**
+   * Replaces all data on disk with the given snapshot. A crash at any point leaves either an
+   * earlier state of this server or the new state. The logged transactions after the snapshot's
+   * zxid are truncated first, so that they are never replayed on top of the snapshot. Then the
+   * snapshot is written, and finally the old logs and snapshots are deleted.
+   */
+  public void install(ZkSnapshotContents image) {
+    volumes.ensureDirectories();
+    TxnLogTruncator.truncateLogs(layout, image.zxid(), config.maxLengthBytes());
+    List<ZkDataDirLayout.ZxidFile> oldSnapshots = layout.snapshots();
+    snapshotWriter.accept(image);
+    TxnLogTruncator.deleteLogs(layout);
+    TxnLogTruncator.deleteSnapshots(oldSnapshots, image.zxid());
+    recoveryFiles.rescan(layout, image.zxid());
+  }
+}

@@ -1,0 +1,49 @@
+package io.castellan.server.zk.zab.election;
+
+import io.castellan.zk.protocol.quorum.ElectionMessage;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Suppresses rapid identical responses to election notifications from non-voters.
+ *
+ * <p>This breaks a message loop that can occur while a server is being added to the config files. A
+ * is in round 5 and regards B as a voter; B is in round 3 and does not know A. A notifies B, and B
+ * responds. A sees that B is behind and notifies it again. B does not adopt a non-voter's round and
+ * responds again, endlessly and at network speed.
+ */
+final class NonVoterElectionReplyThrottle {
+  /**
+   * The minimum interval between identical election responses to one non-voter. It is shorter than
+   * the interval at which any server resends its vote.
+   */
+  private static final long REPEAT_AFTER_MS = 50;
+
+  /**
+   * The maximum number of non-voters for which the last election response sent to them is
+   * remembered. The limit keeps peers with arbitrary server IDs from exhausting memory.
+   */
+  private static final int MAX_ENTRIES = 256;
+
+  private final Map<Long, SentResponse> lastResponses = new HashMap<>();
+
+  private record SentResponse(ElectionMessage message, long atMs) {}
+
+  /**
+   * Returns whether the election response to a non-voter may be sent now, and if so records it as
+   * sent. An identical response to the same server is rate-limited.
+   */
+  boolean tryAcquire(OutboundElectionNotification notification, long nowMs) {
+    SentResponse last = lastResponses.get(notification.to());
+    if (last != null
+        && last.message.equals(notification.message())
+        && Math.abs(nowMs - last.atMs) < REPEAT_AFTER_MS) {
+      return false;
+    }
+    if (lastResponses.size() >= MAX_ENTRIES) {
+      lastResponses.clear();
+    }
+    lastResponses.put(notification.to(), new SentResponse(notification.message(), nowMs));
+    return true;
+  }
+}

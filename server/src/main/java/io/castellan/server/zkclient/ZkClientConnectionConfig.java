@@ -1,0 +1,72 @@
+package io.castellan.server.zkclient;
+
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.NettyTransport;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.local.LocalAddress;
+import io.netty.channel.local.LocalChannel;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * The addresses of a client's ZooKeeper servers and the transport that reaches them.
+ *
+ * @param eventLoops the event loops, of which the client uses one
+ * @param channel the channel class, which must match the event loops
+ * @param addresses the servers, tried in turn
+ * @param description the servers as text, for log lines
+ * @param security installs the first handlers of every TCP connection
+ */
+public record ZkClientConnectionConfig(
+    EventLoopGroup eventLoops,
+    Class<? extends Channel> channel,
+    List<SocketAddress> addresses,
+    String description,
+    ChannelSecurityInitializer security) {
+
+  /** Makes a defensive copy of the addresses. */
+  public ZkClientConnectionConfig {
+    addresses = List.copyOf(addresses);
+  }
+
+  /**
+   * Returns TCP endpoints in random order, so that clients spread over the ensemble. Unresolved
+   * names are resolved again for every connection.
+   */
+  public static ZkClientConnectionConfig tcp(
+      NettyTransport transport, List<InetSocketAddress> servers) {
+    List<SocketAddress> addresses = new ArrayList<>(servers);
+    Collections.shuffle(addresses);
+    StringBuilder description = new StringBuilder();
+    for (InetSocketAddress server : servers) {
+      description.append(description.isEmpty() ? "" : ",");
+      description.append(server.getHostString()).append(':').append(server.getPort());
+    }
+    return new ZkClientConnectionConfig(
+        transport.eventLoops(),
+        transport.clientChannel(),
+        addresses,
+        description.toString(),
+        transport.security());
+  }
+
+  /**
+   * Returns the endpoint of the server in this process.
+   *
+   * @param eventLoops event loops for Netty's local transport
+   * @param address the server's local address
+   */
+  public static ZkClientConnectionConfig inProcess(
+      EventLoopGroup eventLoops, LocalAddress address) {
+    return new ZkClientConnectionConfig(
+        eventLoops,
+        LocalChannel.class,
+        List.of(address),
+        address.toString(),
+        ChannelSecurityInitializer.NONE);
+  }
+}

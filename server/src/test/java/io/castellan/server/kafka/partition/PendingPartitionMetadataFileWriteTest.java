@@ -1,0 +1,81 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PendingPartitionMetadataFileWriteTest {
+  private static final Uuid ID = new Uuid(7, 8);
+
+  private final Path directory;
+
+  PendingPartitionMetadataFileWriteTest(@TempDir Path directory) {
+    this.directory = directory;
+  }
+
+  @Test
+  void writesPartitionMetadataFileOnlyOnce() throws Exception {
+    PendingPartitionMetadataFileWrite pendingWrite =
+        new PendingPartitionMetadataFileWrite(directory, ID);
+    pendingWrite.write();
+    assertEquals(ID, PartitionMetadataFile.read(directory));
+    Path written = directory.resolve("partition.metadata");
+    Files.delete(written);
+    pendingWrite.write();
+    assertFalse(Files.exists(written));
+  }
+
+  @Test
+  void doesNotRecreateDeletedLogDirectory() {
+    Path gone = directory.resolve("orders-3");
+    new PendingPartitionMetadataFileWrite(gone, ID).write();
+    assertFalse(Files.exists(gone));
+  }
+
+  /**
+   * Covers a topic that is deleted on a full disk and then recreated while the write of the old
+   * topic id to partition.metadata is still pending.
+   */
+  @Test
+  void failedWriteIsNotRetriedAfterCancel() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(directory);
+    disk.setFreeSpace(0);
+    PendingPartitionMetadataFileWrite pendingWrite =
+        new PendingPartitionMetadataFileWrite(disk.root(), ID);
+    assertThrows(StorageException.class, pendingWrite::write);
+    pendingWrite.cancelAndAwait();
+    disk.heal();
+    pendingWrite.write();
+    assertNull(PartitionMetadataFile.read(directory));
+  }
+
+  @Test
+  void cancelBeforeWriteDoesNoDiskIo() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(directory);
+    PendingPartitionMetadataFileWrite pendingWrite =
+        new PendingPartitionMetadataFileWrite(disk.root(), ID);
+    pendingWrite.cancelAndAwait();
+    pendingWrite.write();
+    assertEquals(0, disk.count(SimulatedFileOperation.changes()));
+  }
+
+  @Test
+  void reportsTopicIdWriteFailureToEveryCaller() throws Exception {
+    Files.createDirectories(directory.resolve("partition.metadata.tmp"));
+    PendingPartitionMetadataFileWrite pendingWrite =
+        new PendingPartitionMetadataFileWrite(directory, ID);
+    assertThrows(StorageException.class, pendingWrite::write);
+    assertThrows(StorageException.class, pendingWrite::write);
+  }
+}

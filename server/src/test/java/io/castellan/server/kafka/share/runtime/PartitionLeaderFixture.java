@@ -1,0 +1,114 @@
+package io.castellan.server.kafka.share.runtime;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
+import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafka.partition.ReplicaManager;
+import io.castellan.server.kafka.partition.TestReplicaManagerFactory;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.LaneGroup;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/** A test fixture that leads partitions of one topic without a cluster. */
+public final class PartitionLeaderFixture implements AutoCloseable {
+  public static final Uuid TOPIC_ID = new Uuid(1, 2);
+  private static final String TOPIC = "t";
+  private static final int BROKER = 7;
+
+  private final Path dir;
+  private final LogDirectories directories;
+  private final ReplicaManager replicaManager;
+
+  /** Creates the fixture with its logs in the directory. */
+  public PartitionLeaderFixture(Path dir) {
+    this.dir = dir;
+    this.directories = LogDirectories.open(List.of(dir));
+    this.replicaManager = TestReplicaManagerFactory.open(BROKER, directories, lanes("storage"));
+  }
+
+  /** Returns a lane group with a single lane. */
+  public static LaneGroup lanes(String name) {
+    return new LaneGroup(name, 1, 1000, Clock.SYSTEM, (lane, broken) -> {});
+  }
+
+  @Override
+  public void close() {
+    replicaManager.logManager().close();
+    directories.close();
+  }
+
+  /** Returns the table of hosted partitions. */
+  public HostedPartitionRegistry table() {
+    return replicaManager.registry();
+  }
+
+  /** Returns the path of a partition's first log segment. */
+  Path firstSegment(int partition) {
+    return dir.resolve(TOPIC + "-" + partition).resolve("00000000000000000000.log");
+  }
+
+  private static <T> T await(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  /** Makes this broker the leader and only replica of a partition. */
+  public HostedPartitionHandle lead(int partition, int epoch) throws Exception {
+    List<Integer> replicas = List.of(BROKER);
+    TopicPartition topicPartition = new TopicPartition(TOPIC, partition);
+    LeaderAndIsrPartitionState state =
+        new LeaderAndIsrPartitionState(
+            topicPartition,
+            TOPIC_ID,
+            BROKER,
+            epoch,
+            replicas,
+            replicas,
+            epoch,
+            epoch == 1,
+            Map.of());
+    assertEquals(ErrorCode.NONE, await(replicaManager.becomeLeaderOrFollower(state)));
+    return Objects.requireNonNull(replicaManager.registry().find(topicPartition));
+  }
+
+  /** Appends a batch of one record. */
+  public static void append(HostedPartitionHandle partition) throws Exception {
+    ByteBuf records = Unpooled.directBuffer();
+    RecordBatchBuilder builder = new RecordBatchBuilder(records);
+    builder.append(1000, null, new byte[] {1});
+    builder.finish();
+    append(partition, records);
+  }
+
+  /** Appends a batch, and releases it. */
+  static void append(HostedPartitionHandle partition, ByteBuf records) throws Exception {
+    CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
+    partition.append(
+        new PartitionAppendRequest(
+            records,
+            AppendOrigin.CLIENT,
+            (short) 1,
+            60_000,
+            result -> {
+              records.release();
+              outcome.complete(result.error());
+            }));
+    assertEquals(ErrorCode.NONE, await(outcome));
+  }
+}

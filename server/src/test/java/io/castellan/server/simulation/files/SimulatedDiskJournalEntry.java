@@ -1,0 +1,57 @@
+package io.castellan.server.simulation.files;
+
+/**
+ * One entry of the file journal: a modification or an fsync. Files and directories are identified
+ * by inode-like numbers that survive renames; 0 is the root.
+ */
+sealed interface SimulatedDiskJournalEntry {
+  /** A write of bytes to a file. */
+  record Write(int file, long position, byte[] bytes) implements SimulatedDiskJournalEntry {}
+
+  /** A truncation of a file. */
+  record Truncate(int file, long size) implements SimulatedDiskJournalEntry {}
+
+  /** An fsync that makes a file's content durable. */
+  record Fsync(int file) implements SimulatedDiskJournalEntry {}
+
+  /**
+   * A failed fsync. As on Linux, the dirty pages stay readable but are never written unless they
+   * are modified again.
+   */
+  record FailedFsync(int file) implements SimulatedDiskJournalEntry {}
+
+  /** An fsync that makes a directory's entries durable. */
+  record FsyncDirectory(int directory) implements SimulatedDiskJournalEntry {}
+
+  /** An atomic change to directory entries. */
+  sealed interface DirectoryChange extends SimulatedDiskJournalEntry {
+    /** Returns true if the change affects the given directory. */
+    boolean touches(int directory);
+  }
+
+  /** The creation of a file or directory. */
+  record CreateEntry(int directory, String name, int node, boolean isDirectory)
+      implements DirectoryChange {
+    @Override
+    public boolean touches(int other) {
+      return directory == other;
+    }
+  }
+
+  /** The removal of a directory entry. */
+  record RemoveEntry(int directory, String name) implements DirectoryChange {
+    @Override
+    public boolean touches(int other) {
+      return directory == other;
+    }
+  }
+
+  /** A rename, which replaces any existing entry with the new name. */
+  record Rename(int fromDirectory, String from, int toDirectory, String to)
+      implements DirectoryChange {
+    @Override
+    public boolean touches(int other) {
+      return fromDirectory == other || toDirectory == other;
+    }
+  }
+}
