@@ -233,7 +233,8 @@ public final class Castellan {
           STARTUP_ABORT_TIMEOUT_SECONDS);
     } catch (InterruptedException | ExecutionException e) {
       log.warn(
-          "Failed to wait for startup to abort; exiting without a clean shutdown: {}",
+          "Shutdown was requested during startup, but startup could not be stopped; exiting without"
+              + " a clean shutdown: {}",
           e.toString());
     }
     return null;

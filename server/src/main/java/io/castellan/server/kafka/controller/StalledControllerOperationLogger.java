@@ -46,8 +46,9 @@ final class StalledControllerOperationLogger {
     }
     if (stalls.size() > MAX_LINES) {
       log.warn(
-          "More partitions are waiting for offline brokers than were logged. List them with"
-              + " kafka-topics.sh --describe --unavailable-partitions omittedLines={}",
+          "Omitted further log lines about partitions that are stuck because brokers are offline."
+              + " List those partitions with kafka-topics.sh --describe --unavailable-partitions"
+              + " omittedLines={}",
           stalls.size() - MAX_LINES);
     }
   }
