@@ -11,13 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Supervises a broker that shares its process with a ZooKeeper ensemble member. The whole cluster
- * depends on that member's vote, so when all log directories fail, only the broker stops (or fails
- * to start) and ZooKeeper keeps serving. Some failures are temporary, such as too many open files
- * or a volume that is mounted late, so the broker is restarted with backoff until it succeeds.
+ * Supervises a broker that shares its process with a ZooKeeper ensemble member. The ensemble needs
+ * that member for its quorum. When all log directories fail, the broker therefore stops, but
+ * ZooKeeper keeps serving.
  *
- * <p>Started by one thread and then owned by a lane, which stops and restarts the broker. Any
- * thread may close it.
+ * <p>Some disk failures are temporary, such as too many open files or a volume that is mounted
+ * late. The supervisor therefore restarts the broker with backoff until a start succeeds.
+ *
+ * <p>One thread starts the supervisor. From then on, a lane owns it and stops and restarts the
+ * broker. Any thread may close the supervisor.
  */
 final class BrokerSupervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerSupervisor.class);
@@ -71,10 +73,10 @@ final class BrokerSupervisor implements AutoCloseable {
     try {
       broker = brokerStarter.start(logDirFailureCallback(attempt));
     } catch (Exception e) {
-      // Retry the broker's startup only after a disk failure. A failure counts as a disk failure if
-      // all log directories are offline, or if it is a StorageException with a cause. A
-      // StorageException without a cause reports a different problem, such as a directory that
-      // belongs to another broker.
+      // Retry the broker's startup only after a disk failure, which means that all log directories
+      // are offline or that a StorageException wraps another exception. A StorageException with no
+      // wrapped exception is not a disk failure. It reports, for example, a directory that belongs
+      // to another broker.
       if (!failed && (!(e instanceof StorageException) || e.getCause() == null)) {
         throw e;
       }
@@ -106,8 +108,9 @@ final class BrokerSupervisor implements AutoCloseable {
   }
 
   /**
-   * Schedules the next attempt to start the broker. Called on the supervisor's lane, or by the
-   * starting thread before that lane runs.
+   * Schedules the next attempt to start the broker. Normally called on the supervisor's lane. If
+   * the very first attempt fails, the lane is not running yet, and the thread that starts the
+   * server calls this instead.
    */
   private void scheduleRestart(String reason) {
     failed = true;

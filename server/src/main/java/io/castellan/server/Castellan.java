@@ -35,8 +35,8 @@ public final class Castellan {
   private static final int EXIT_CONFIG = 2;
 
   /**
-   * The time that the shutdown hook waits for an interrupted startup to close the components it has
-   * already started.
+   * How long the shutdown hook waits if the server is still starting. The main thread uses this
+   * time to close the components that it has already started.
    */
   private static final int STARTUP_ABORT_TIMEOUT_SECONDS = 30;
 
@@ -82,10 +82,10 @@ public final class Castellan {
   }
 
   /**
-   * Exits after an Error during startup, such as a missing class or an OutOfMemoryError. The
-   * components that already started have their own threads and would otherwise keep serving. They
-   * are abandoned as in a crash instead of being closed, because nothing they might still write can
-   * be trusted.
+   * Exits the process after an Error during startup, such as a missing class or an
+   * OutOfMemoryError. Without the exit, the threads of the components that already started would
+   * keep serving. Those components are deliberately not closed, because closing them could write
+   * untrustworthy state.
    */
   private static void exitOnStartupError(Error error) {
     Throwable cause = error.getCause();
@@ -141,8 +141,9 @@ public final class Castellan {
       }
       throw e;
     } finally {
-      // If startup failed, this tells the shutdown hook that there is no server to close. If
-      // startup succeeded, the future is already complete and this call has no effect.
+      // If startup failed, completing the future with no value tells the shutdown hook that there
+      // is no server to close. If startup succeeded, the future is already complete and this call
+      // has no effect.
       started.complete(Optional.empty());
     }
     if (interrupted.get()) {

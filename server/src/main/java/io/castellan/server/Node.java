@@ -94,8 +94,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Lets native libraries be extracted into the data directories if the temporary directory cannot
-   * be used. The data directories are likely to be writable.
+   * Registers the data directories as fallback locations for extracting bundled native libraries,
+   * in case the temporary directory is unusable. The data directories are likely to be writable.
    */
   private static void prepareNativeLibraries(
       @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
@@ -137,9 +137,9 @@ public final class Node implements AutoCloseable {
   /**
    * Starts the broker: logs, ZooKeeper session, controller and finally the listeners.
    *
-   * @param supervised whether this process also runs an ensemble member that other nodes depend on.
-   *     If so, the broker waits indefinitely for a quorum, and a failure of all log directories
-   *     stops only the broker
+   * @param supervised whether this process also runs a ZooKeeper ensemble member. If so, the broker
+   *     waits indefinitely for a ZooKeeper quorum. Also, if all log directories fail, the broker
+   *     stops but the process keeps running
    */
   private void startBroker(BrokerConfig config, boolean supervised) throws Exception {
     LOG.info(
@@ -221,9 +221,9 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Halts the process after a lane has failed. No component is closed, because anything the lane
-   * might still write cannot be trusted. Requests that the lane has not yet acknowledged get no
-   * response.
+   * Halts the process after a lane has failed. The components are deliberately not closed, because
+   * closing them could write untrustworthy state. Requests that the lane has not yet acknowledged
+   * get no response.
    */
   private static void onLaneFailure(Lane lane, Throwable cause) {
     try {

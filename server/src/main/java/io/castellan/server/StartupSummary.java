@@ -36,8 +36,8 @@ final class StartupSummary {
     if (secureAddress != null) {
       addresses.add(describe(secureAddress) + " with TLS");
     }
-    // An ensemble member finishes startup without waiting for a leader election, so the startup
-    // message adds that clients can connect only while there is a quorum.
+    // An ensemble member finishes startup without waiting for a leader election. The log line
+    // therefore says that clients can connect only while the ensemble has a quorum.
     String condition = config.ensemble() == null ? "" : " while the ensemble has a quorum";
     lines.add("ZooKeeper clients can connect to " + addresses + condition);
 

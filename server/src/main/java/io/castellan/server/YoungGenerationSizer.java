@@ -47,8 +47,9 @@ final class YoungGenerationSizer {
 
   /**
    * Castellan stops trying to enlarge the young generation after this many consecutive failures. An
-   * attempt can fail because garbage in the old generation counts as live data, or because the JVM
-   * skips a requested collection while native code holds an array.
+   * attempt can fail if the amount of live data is overestimated because of garbage in the old
+   * generation. It can also fail if the JVM skips the requested full collection because native code
+   * has pinned an array.
    */
   private static final int MAX_ATTEMPTS = 3;
 

@@ -23,7 +23,7 @@ class ChrootWithTrailingCommentTest {
   @TempDir Path dir;
 
   @Test
-  void trailingCommentIsPartOfChrootOnlyIfClusterAlreadyExistsAtThatPath() throws Exception {
+  void brokerStaysInExistingClusterWhoseChrootPathIncludesTrailingConfigComment() throws Exception {
     Map<String, String> zooCfg =
         Map.of(
             "dataDir", dir.resolve("zk").toString(),

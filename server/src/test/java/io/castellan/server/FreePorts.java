@@ -9,12 +9,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Allocates free loopback ports, each only once, for servers that must know their port before they
- * start.
+ * Allocates free loopback ports for test servers that must know their port before they start. No
+ * port is returned twice.
  *
- * <p>The ports lie below Linux's ephemeral range (32768 and up), so no outgoing connection can take
- * one before its server binds it or while the server is down. Each of the two parallel test JVMs
- * has its own range.
+ * <p>The ports lie below Linux's ephemeral range (32768 and up). An outgoing connection therefore
+ * cannot take a port while its server is not running. Each of the two parallel test JVMs has its
+ * own range.
  */
 public final class FreePorts {
   private static final int RANGE = 10_000;

@@ -48,7 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests where a broker reads its ACLs from and which authorization decisions it logs. */
-// Each server is opened in a try-with-resources block but need not be referenced inside it.
+// Suppresses the warning about unused try-with-resources variables: the tests declare a server only
+// to keep it running during the block.
 @SuppressWarnings("try")
 @Timeout(90)
 class KafkaAclAuthorizerIntegrationTest {
@@ -129,7 +130,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void logsAuthorizationDenialOnlyIfDenialCausesRequestToFail() throws Exception {
+  void logsDeniedTopicCreationButNotDenialsThatOnlyFilterTopicList() throws Exception {
     create(zk, "/kafka-acl/Cluster/kafka-cluster", acl("User:ANONYMOUS", "ClusterAction"), OPEN);
     create(zk, "/kafka-acl/Topic/own", acl("User:ANONYMOUS", "Create"), OPEN);
     create(zk, "/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);

@@ -30,7 +30,8 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-// Each server is opened in a try-with-resources block but need not be referenced inside it.
+// Suppresses the warning about unused try-with-resources variables: the tests declare a server only
+// to keep it running during the block.
 @SuppressWarnings("try")
 class NodeTest {
   @TempDir Path directory;
@@ -175,7 +176,7 @@ class NodeTest {
    * disks are usable again.
    */
   @Test
-  void ensembleMemberKeepsServingWhenBrokerLogDirsFail() throws Exception {
+  void zooKeeperKeepsServingWhenLogDirsOfBrokerInSameProcessFail() throws Exception {
     int port = FreePorts.free();
     int kafkaPort = FreePorts.free();
     Map<String, String> props = new HashMap<>(brokerProps("localhost:" + port, "logs"));

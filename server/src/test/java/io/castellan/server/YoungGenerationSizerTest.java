@@ -23,7 +23,7 @@ class YoungGenerationSizerTest {
   }
 
   @Test
-  void keepsEdenSmallWhenIdle() throws Exception {
+  void doesNotGrowEdenWhenAllocationRateIsLow() throws Exception {
     assertEquals("watching same", runInNewJvm(0, 10, SERIAL));
   }
 
@@ -61,8 +61,9 @@ class YoungGenerationSizerTest {
   }
 
   /**
-   * A test program that keeps some memory live, allocates garbage in each interval, and prints how
-   * the size of eden changed. Its arguments give the two amounts in MiB.
+   * A test program that allocates memory and prints how the size of eden changed. The first
+   * argument is the MiB to keep live. The second is the MiB of garbage to allocate before each
+   * attempt to resize eden.
    */
   static final class AllocationLoad {
     private static final List<byte[]> RETAINED = new ArrayList<>();

@@ -27,8 +27,9 @@ public final class DecodeException extends RuntimeException {
   }
 
   private DecodeException(String path, String detail, @Nullable DecodeException cause) {
-    // Capture a stack trace only for the original exception. An exception with a cause only repeats
-    // that cause with a longer path to the malformed field.
+    // Capture a stack trace only if there is no cause. An exception with a cause is merely a copy
+    // of that cause with the name of an enclosing field added, so its stack trace would add
+    // nothing.
     super(path.isEmpty() ? detail : path + ": " + detail, cause, false, cause == null);
     this.path = path;
     this.detail = detail;

@@ -102,8 +102,8 @@ public record RequestHeader(
     }
     for (int i = 0; i < length; i++) {
       if (in.getByte(start + i) != text.charAt(i)) {
-        // A non-ASCII byte is negative in Java and a char never is, so this comparison also rejects
-        // non-ASCII bytes.
+        // A non-ASCII byte is negative in Java, so it never equals a char and needs no separate
+        // check.
         return false;
       }
     }

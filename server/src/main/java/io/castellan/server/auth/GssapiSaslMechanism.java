@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The server side of SASL GSSAPI (RFC 4752), using the JDK and a keytab. Immutable and thread-safe.
  *
- * <p>The Kerberos login happens only once. A server that only accepts connections needs no ticket
- * that would have to be renewed, only its key, which the JDK re-reads when the keytab changes.
+ * <p>The Kerberos login happens only once, because a server that only accepts connections has no
+ * ticket to renew. It needs only its key, and the JDK re-reads the key when the keytab changes.
  */
 public final class GssapiSaslMechanism implements SaslServerMechanism {
   /** The JDK's Kerberos login module. */
@@ -39,10 +39,11 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
   }
 
   /**
-   * Logs in with the given JAAS section.
+   * Performs the server's Kerberos login with the given JAAS section, and returns the GSSAPI
+   * mechanism.
    *
    * @param nameMapper maps an authenticated principal to its authorization id, or throws an {@link
-   *     IllegalArgumentException} with the reason for rejecting it
+   *     IllegalArgumentException} that says why the principal is rejected
    * @throws IOException if the login fails or yields no principal
    */
   public static GssapiSaslMechanism login(JaasSection section, UnaryOperator<String> nameMapper)

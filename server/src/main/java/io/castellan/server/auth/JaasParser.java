@@ -198,8 +198,8 @@ final class JaasParser {
     while (position < text.length() && text.charAt(position) <= ' ') {
       advance(1);
     }
-    // Skip non-ASCII whitespace, such as a no-break space, only if a quote follows it. Otherwise it
-    // may be the first character of an unquoted value.
+    // Skip non-ASCII whitespace, such as a no-break space, only if a quote follows. Without a
+    // quote, that character may be the start of an unquoted value.
     int start = position;
     while (blankLength() > 0) {
       position += blankLength();
@@ -314,9 +314,9 @@ final class JaasParser {
   }
 
   /**
-   * Returns whether the text in this range is {@code true} or {@code false}. The parser needs this
-   * to find the end of an unquoted value: a no-break space or full-width semicolon terminates a
-   * boolean, but can be part of any other value, such as a password.
+   * Returns whether the text between the two indexes is {@code true} or {@code false}. An unquoted
+   * boolean ends at a no-break space or a full-width semicolon. Any other unquoted value, such as a
+   * password, may contain those characters.
    */
   private boolean isBoolean(int from, int to) {
     return to - from <= "false".length() && text.substring(from, to).matches("(?i)true|false");
@@ -367,8 +367,8 @@ final class JaasParser {
     if (file == null && text.startsWith(MISREAD_SPACE, position)) {
       return MISREAD_SPACE.length();
     }
-    // In UTF-8 text that was read as ISO-8859-1, the character 0xA0 can be part of a multi-byte
-    // letter. It therefore does not count as a no-break space if it follows another non-ASCII
+    // When UTF-8 text is read as ISO-8859-1, the byte 0xA0 within a multi-byte letter looks like a
+    // no-break space. Therefore 0xA0 does not count as whitespace if it follows another non-ASCII
     // character.
     char c = text.charAt(position);
     boolean partOfLetter =
@@ -390,7 +390,10 @@ final class JaasParser {
     return new IllegalArgumentException(file == null ? message : "line " + line + ": " + message);
   }
 
-  /** Wraps a lookup of login modules by section name as a JAAS {@code Configuration}. */
+  /**
+   * Returns a JAAS {@code Configuration} that calls the given function to find the login modules of
+   * a section.
+   */
   static Configuration configuration(
       Function<String, @Nullable List<AppConfigurationEntry>> sections) {
     return new Configuration() {

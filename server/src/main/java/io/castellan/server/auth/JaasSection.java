@@ -21,11 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One section (login context) of a JAAS file, which provides a server's keys or users.
+ * One section (login context) of a JAAS file. A section provides a server's Kerberos keys or its
+ * users.
  *
  * @param name the section name
  * @param modules the login modules, in file order
- * @param configuration the whole file, in the form that JAAS requires
+ * @param configuration the whole JAAS file, as the {@code Configuration} object that a JAAS login
+ *     needs
  */
 public record JaasSection(String name, List<Module> modules, Configuration configuration) {
   private static final Logger log = LoggerFactory.getLogger(JaasSection.class);

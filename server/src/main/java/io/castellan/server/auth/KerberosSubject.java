@@ -23,7 +23,7 @@ record KerberosSubject(Subject subject, String principal) {
   private static final String TGT_PREFIX = "krbtgt/";
 
   /**
-   * Logs in with the given JAAS section.
+   * Logs in to Kerberos with the given JAAS section.
    *
    * @throws IOException if the login fails or yields no principal
    */

@@ -21,9 +21,9 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of SASL OAUTHBEARER (RFC 7628) with unsigned tokens, which is all that Apache
- * Kafka accepts without a custom callback handler (KIP-255). Anyone can create such a token for any
- * name.
+ * The server side of SASL OAUTHBEARER (RFC 7628) with unsigned tokens. Without a custom callback
+ * handler, Apache Kafka also accepts only unsigned tokens (KIP-255). Anyone can create such a token
+ * for any user name.
  */
 public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism {
   /** The SASL mechanism name. */
@@ -45,7 +45,7 @@ public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism 
   private final InstantSource clock;
 
   /**
-   * Creates the mechanism.
+   * Creates the unsecured OAUTHBEARER mechanism.
    *
    * @param section the JAAS section whose {@code unsecuredValidator…} options define what a token
    *     must contain
@@ -85,7 +85,8 @@ public final class UnsecuredOAuthBearerMechanism implements SaslServerMechanism 
   }
 
   /**
-   * Parses a token's header or payload. Scalars and string arrays are returned as lists of strings.
+   * Parses the JSON header or payload of a JWT into a map from claim name to values. A scalar claim
+   * becomes a list of one string.
    */
   private static Map<String, List<String>> parseJsonPart(String part) throws SaslException {
     Map<String, List<String>> claims = new HashMap<>();

@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses between two readings of a config value, so that an existing installation keeps its data
- * directories, broker id and chroot. The intended value comes from Castellan's lenient parser, and
- * the literal value is what Apache Kafka or Apache ZooKeeper would parse.
+ * Keeps an existing installation's data directories, broker id and chroot when Castellan parses a
+ * config file differently from Apache Kafka or Apache ZooKeeper. Castellan's lenient parser gives
+ * the "intended" value of a key, and Apache's parser gives the "literal" value.
  *
- * <p>In the literal reading, a trailing comment becomes part of a directory name, and a key after a
- * byte order mark is not set. If the literal value already points to data, it stays in effect with
- * a warning. The disk is not examined when the two values agree.
+ * <p>For example, Apache's parser makes a trailing comment part of a directory name, and does not
+ * recognize a key that follows a byte order mark. If data already exists under the literal value,
+ * Castellan uses that value and logs a warning. The disk is not examined when the two values are
+ * equal.
  */
 final class ApacheConfigParsingFallback {
   private static final String DATA_DIR = "dataDir";
@@ -44,9 +45,11 @@ final class ApacheConfigParsingFallback {
   }
 
   /**
-   * Chooses the effective {@code dataDir} and {@code dataLogDir} of a zoo.cfg.
+   * Chooses the {@code dataDir} and {@code dataLogDir} to use when Castellan and Apache ZooKeeper
+   * parse zoo.cfg differently.
    *
-   * @throws ConfigException for an ambiguous path that does not exist yet
+   * @throws ConfigException if a directory does not exist yet and its path is probably a mistake,
+   *     for example because it contains a backslash
    */
   static void resolveZooKeeper(ConfigFile file) {
     for (String key : List.of(DATA_DIR, DATA_LOG_DIR)) {
@@ -75,18 +78,20 @@ final class ApacheConfigParsingFallback {
   }
 
   /**
-   * Chooses the log directories and broker id to use where Castellan and Apache Kafka parse
+   * Chooses the log directories and broker id to use when Castellan and Apache Kafka parse
    * server.properties differently.
    *
-   * @throws ConfigException if a path is ambiguous and does not exist yet
+   * @throws ConfigException if a log directory does not exist yet and its path is probably a
+   *     mistake, for example because it contains a backslash
    */
   static void resolveBroker(ConfigFile file) {
     Map<String, String> intended = resolved(file.values());
     Map<String, String> literal = resolved(file.literal());
     String key = intended.containsKey(LOG_DIRS) ? LOG_DIRS : LOG_DIR;
     List<Path> dirs = paths(logDirs(intended));
-    // If Apache Kafka's parser would not find zookeeper.connect in this file, Apache Kafka has
-    // never started with it. Any data in the default log directory then belongs to another broker.
+    // Apache Kafka cannot have started with this config file if its parser would not find
+    // zookeeper.connect there. In that case, any data in the default log directory belongs to
+    // another broker.
     boolean couldStart = literal.containsKey(CONNECT);
     boolean inUse = false;
     for (String name : logDirs(literal)) {
@@ -112,8 +117,9 @@ final class ApacheConfigParsingFallback {
   }
 
   /**
-   * Returns the {@code zookeeper.connect} chroot as Apache Kafka would parse it, or null if lenient
-   * parsing gives the same chroot or Apache Kafka could not use it.
+   * Returns the chroot in {@code zookeeper.connect} as Apache Kafka would parse it. Returns null if
+   * Castellan's parser finds the same chroot, or if Apache Kafka could not have started with that
+   * value.
    */
   static @Nullable String literalChroot(ConfigFile file) {
     String literal = file.literal().get(CONNECT);
@@ -133,9 +139,9 @@ final class ApacheConfigParsingFallback {
    * Returns whether Apache Kafka could connect to ZooKeeper with this {@code zookeeper.connect}
    * value. Apache Kafka fails to start on an invalid port, and skips a host that does not resolve.
    *
-   * <p>For example, {@code zk:2181 # not /kafka} has an invalid port. No Apache Kafka broker can
-   * have run with that value, so any data under the chroot {@code /kafka} belongs to another
-   * cluster.
+   * <p>For example, Apache Kafka reads the comment in {@code zk:2181 # not /kafka} as part of the
+   * port and the chroot. The port is then invalid, so the broker never started, and any data under
+   * {@code /kafka} belongs to another cluster.
    */
   private static boolean hasUsableServer(String connect) {
     boolean usable = false;
@@ -169,8 +175,8 @@ final class ApacheConfigParsingFallback {
       return;
     }
     if (literal != null && !literal.equals("-1") && !literal.equals(stored)) {
-      // The broker id in meta.properties differs from the configured id, however the config file is
-      // parsed. A later startup step reports the mismatch.
+      // The broker id in meta.properties matches the configured id under neither Castellan's nor
+      // Apache Kafka's parsing of the config file. A later startup step reports the mismatch.
       return;
     }
     String key = file.values().containsKey(BROKER_ID) ? BROKER_ID : NODE_ID;
@@ -252,9 +258,10 @@ final class ApacheConfigParsingFallback {
   }
 
   /**
-   * Fails startup if a data directory may exist under a name that the process's locale cannot
-   * encode. The server could not open that directory and would start without its data. The name is
-   * checked as Apache Kafka or Apache ZooKeeper would parse it from the config file.
+   * Fails startup if a data directory with a non-ASCII name may exist, but the process's locale
+   * cannot encode that name. Otherwise the server would be unable to open the directory and would
+   * start without its data. The name to check is the config value as Apache Kafka or Apache
+   * ZooKeeper would parse it.
    */
   private static void rejectIfUnencodable(ConfigFile file, String key, String literal) {
     try {
@@ -277,9 +284,10 @@ final class ApacheConfigParsingFallback {
   }
 
   /**
-   * Returns the directory name under which Apache ZooKeeper actually stored its files. In an ASCII
-   * locale, {@code java.io.File} writes each non-ASCII character of a name as {@code ?}. The name
-   * with question marks is returned if only that directory holds ZooKeeper files.
+   * Returns the name of the directory in which Apache ZooKeeper actually stored its files. In an
+   * ASCII locale, {@code java.io.File} replaces each non-ASCII character of a name with {@code ?}.
+   * If ZooKeeper files exist under that garbled name and not under the configured name, the garbled
+   * name is returned.
    */
   private static String nameOnDisk(String literal) {
     String ascii = new String(literal.getBytes(US_ASCII), US_ASCII);
@@ -312,7 +320,10 @@ final class ApacheConfigParsingFallback {
     }
   }
 
-  /** Returns a value from the first meta.properties that has the key, or null. */
+  /**
+   * Looks up a key in the meta.properties file of each given log directory, and returns the first
+   * value found, or null.
+   */
   static @Nullable String readMetaProperty(List<Path> dirs, String key) {
     for (Path dir : dirs) {
       Path meta = dir.resolve(META_FILE);

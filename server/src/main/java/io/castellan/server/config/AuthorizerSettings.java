@@ -6,10 +6,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authorizer's config, which applies in addition to the cluster's ACLs.
+ * The authorizer config that grants access beyond what the ACLs allow.
  *
  * @param superUsers principals that may perform any operation, such as {@code User:alice}
- * @param allowsWithoutRules {@code allow.everyone.if.no.acl.found}
+ * @param allowsWithoutRules the value of {@code allow.everyone.if.no.acl.found}
  */
 public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRules) {
   /**

@@ -5,8 +5,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the {@code authorizer.zookeeper.} keys, which give the authorizer a ZooKeeper connection of
- * its own, as in Apache Kafka's AclAuthorizer. Each overrides the broker's key of the same name.
+ * Reads the {@code authorizer.zookeeper.*} config keys, which give the authorizer a separate
+ * ZooKeeper connection, as in Apache Kafka's AclAuthorizer. For that connection, each key overrides
+ * the corresponding {@code zookeeper.*} key of the broker.
  */
 public final class AuthorizerZkConfig {
   private static final String PREFIX = "authorizer.";
@@ -35,8 +36,9 @@ public final class AuthorizerZkConfig {
   }
 
   /**
-   * Returns the authorizer's own connection config, or null if none of its keys is set and it
-   * shares the broker's connection.
+   * Returns the config of the authorizer's separate ZooKeeper connection. Returns null if no {@code
+   * authorizer.zookeeper.*} key is set, in which case the authorizer shares the broker's
+   * connection.
    *
    * @param broker the broker's connection config, which supplies the default connection timeout
    * @throws ConfigException naming the invalid key

@@ -8,9 +8,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parsed server.properties, with one record per concern.
+ * The parsed server.properties. Each group of related config keys is exposed as a Java record.
  *
- * @param settings all keys as configured, for DescribeConfigs and for keys that have no record
+ * @param settings all keys as configured, used for DescribeConfigs and for keys that belong to none
+ *     of those groups
  * @param authorizer the authorizer config, or null if all requests are allowed
  */
 public record BrokerConfig(
@@ -129,9 +130,9 @@ public record BrokerConfig(
   }
 
   /**
-   * Returns a copy of this config whose ZooKeeper chroot is parsed exactly as Apache Kafka parses
-   * it, so that a trailing comment on the zookeeper.connect line becomes part of the path. Returns
-   * null if the result would not differ from the chroot in {@link #zooKeeper}.
+   * Returns a copy of this config that uses the ZooKeeper chroot as Apache Kafka would parse it.
+   * Apache Kafka treats a trailing comment on the zookeeper.connect line as part of the chroot
+   * path. Returns null if that path is the same as the chroot in {@link #zooKeeper}.
    */
   public @Nullable BrokerConfig withLiteralChroot() {
     ConfigFileDiagnostics diagnostics = settings.diagnostics();

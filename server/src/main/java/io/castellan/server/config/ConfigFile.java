@@ -114,8 +114,8 @@ final class ConfigFile {
   }
 
   /**
-   * Replaces a key's leniently parsed value with the value that Apache Kafka or Apache ZooKeeper
-   * would parse. Unsets the key if they would not recognize its line.
+   * Switches a config key from the value that Castellan parsed to the value that Apache Kafka or
+   * Apache ZooKeeper would parse. Unsets the key if Apache's parser would not find it in the file.
    */
   void useLiteral(String key) {
     usesLiteralValue = true;
@@ -123,8 +123,8 @@ final class ConfigFile {
   }
 
   /**
-   * Sets the warning about a key's value. The warning consists of the file name, the key's line and
-   * name, and then the given text.
+   * Records a warning about a config key, replacing any earlier warning about that key. The given
+   * text is prefixed with the file name, the line number and the key.
    */
   void warn(String key, String sentence) {
     valueWarnings.put(key, path + ": " + describeLocation(key) + " " + sentence);
@@ -161,9 +161,10 @@ final class ConfigFile {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      // The warning asks the operator to correct the non-standard lines. If the server kept
-      // Apache's reading of a line, correcting it could point the server away from its existing
-      // data. In that case, refer the operator to the other warnings first.
+      // This warning asks the operator to correct the config lines that Apache's servers would
+      // parse differently. But Castellan may be using Apache's interpretation of a line in order to
+      // find existing data, and correcting that line would hide the data. In that case, tell the
+      // operator to read the other warnings first.
       boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
           ConfigFileCharsetDecoder.differenceWarning(path, product, differences)
@@ -231,9 +232,9 @@ final class ConfigFile {
   }
 
   /**
-   * Checks a config entry that names a file. If the file exists only under the name that Apache
-   * Kafka or Apache ZooKeeper would parse (for example, including a trailing comment), that name is
-   * used. Data directories are handled separately.
+   * Checks a config entry whose value is a file path. Apache Kafka or Apache ZooKeeper may parse
+   * the path differently, for example by including a trailing comment. If the file exists only at
+   * Apache's path, that path is used. Data directories are checked elsewhere.
    */
   private void checkPath(Entry entry) {
     String key = entry.key();
@@ -303,7 +304,10 @@ final class ConfigFile {
     }
   }
 
-  /** Holder class, so that the patterns are compiled only when a file needs them. */
+  /**
+   * Holds the regular expressions in a nested class, so that they are compiled only when a config
+   * file needs them.
+   */
   private static final class Patterns {
     static final Pattern SECRET = Pattern.compile("(?i)password$|superDigest$");
 

@@ -43,8 +43,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Enforces the dependency rules between packages.
  *
- * <p>A rule must not pass merely because it matches nothing. Every package that a rule names must
- * exist, and every rule comes with a violating class that it must reject.
+ * <p>Two checks ensure that no rule passes merely because it matches no classes. Every package that
+ * a rule names must exist, and every rule must reject a sample class that violates it.
  */
 class ArchitectureTest {
   private static final String ROOT = "io.castellan.";
@@ -255,8 +255,8 @@ class ArchitectureTest {
    * only lanes and event loops may create threads.
    */
   private static List<Rule> threadRules() {
-    // The Castellan class is exempt because it registers the JVM's shutdown hook, which has to be a
-    // Thread.
+    // The main class, Castellan, may create a Thread, because the JVM's shutdown hook has to be
+    // one.
     DescribedPredicate<JavaClass> nonThreadOwners =
         not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class)));
     return List.of(

@@ -72,8 +72,8 @@ class JaasFuzzTest implements FuzzTarget {
   }
 
   /**
-   * Returns whether Castellan deliberately reads this character differently from the JDK: invalid
-   * UTF-8, a non-ASCII space or full-width punctuation.
+   * Returns whether Castellan's JAAS parser deliberately treats this character differently from the
+   * JDK's parser. This is true for invalid UTF-8, non-ASCII spaces and full-width punctuation.
    */
   private static boolean isReinterpreted(char c) {
     return c == '\ufffd'

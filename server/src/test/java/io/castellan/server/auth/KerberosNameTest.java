@@ -37,7 +37,9 @@ class KerberosNameTest {
     assertNull(shorten("RULE:[1:$1](a.*)", "bob@X"));
   }
 
-  /** Active Directory principals need case conversion (KIP-203). */
+  /**
+   * Principals from Active Directory often need to be converted to lower or upper case (KIP-203).
+   */
   @Test
   void ruleConvertsToLowerOrUpperCase() {
     assertEquals("bob", shorten("RULE:[1:$1]/L", "BOB@X"));

@@ -25,9 +25,9 @@ public final class ConsumerGroupMemberMetadataRecord {
    * @param subscribedTopicRegex the subscription regex; null or empty if there is none
    * @param rebalanceTimeoutMs the rebalance timeout, or -1 if unknown
    * @param serverAssignor the member's preferred assignor, or null for any
-   * @param classicMemberMetadata null for a member that uses the consumer protocol. The null is
-   *     written explicitly, because Apache Kafka reads an omitted field as a struct with no
-   *     protocols
+   * @param classicMemberMetadata null for a member that uses the consumer protocol. This tagged
+   *     field is written even when it is null, because Apache Kafka would read a missing tag as a
+   *     classic member with no protocols
    */
   @Versions(last = 0, flexibleSince = 0)
   public record Value(

@@ -16,8 +16,9 @@ public final class ShareGroupRecord {
   private ShareGroupRecord() {}
 
   /**
-   * The key of the records that store a share group's epoch (record type 11), its target assignment
-   * epoch (12) and the list of its partitions that have share state (15).
+   * The key shared by three share group records: the group epoch (record type 11), the target
+   * assignment epoch (record type 12) and the list of partitions that have share-partition state
+   * (record type 15).
    */
   @Versions(first = 11, last = 15)
   public record GroupKey(String groupId) {}

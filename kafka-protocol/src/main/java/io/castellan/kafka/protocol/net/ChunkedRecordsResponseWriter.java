@@ -141,8 +141,8 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
   private void releaseAll() {
     closed = true;
     if (stream != null && !awaitingPart) {
-      // A records stream must not be released while it is still producing a requested chunk. If a
-      // chunk is pending, onPart releases the stream when that chunk arrives.
+      // The stream of record batches must not be released while it is still producing a chunk. In
+      // that case, onPart releases the stream when the chunk arrives.
       stream.release();
     }
     stream = null;

@@ -22,8 +22,8 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   private static final int LENGTH_BYTES = 4;
 
   /**
-   * The initial capacity of the buffer for a partially received frame. The buffer is smaller if the
-   * whole frame needs less, and larger if many bytes have already arrived.
+   * The default initial capacity, in bytes, of the buffer for a partially received frame. The
+   * actual capacity is at most the frame's size, and is raised if many bytes have already arrived.
    */
   private static final int INITIAL_CAPACITY = 512;
 
@@ -175,11 +175,11 @@ public final class KafkaFrameDecoder extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Schedules a task on this connection's event loop that checks the memory limit for partially
-   * received frames, which all connections share. If the limit is still exceeded, the task discards
-   * this connection's partial frame and fails the connection. May be called from any thread.
+   * Schedules a task on this connection's event loop to check the shared memory limit for partially
+   * received frames. If the limit is still exceeded, the task discards this connection's partial
+   * frame and fails the connection. May be called from any thread.
    *
-   * @return false if the task could not be scheduled because the connection is gone
+   * @return false if the connection is already closed, so that the task could not be scheduled
    */
   boolean scheduleLimitCheck() {
     ChannelHandlerContext ctx = context;

@@ -57,9 +57,9 @@ public final class KafkaFrameEncoder extends MessageToMessageEncoder<OutboundFra
       out.replaceAll(part -> part instanceof Streamable records ? records.stream() : part);
     }
     if (!streamWriterAdded && hasStream(out)) {
-      // Add the handler that sends records in chunks only when a response first needs it. It is
-      // needed only for old consumers, consumers that are catching up on a backlog, and TLS
-      // connections.
+      // Install the handler that sends records in chunks lazily, when the first response needs it.
+      // Only old consumers, consumers that are catching up on a backlog, and TLS connections get
+      // chunked responses.
       streamWriterAdded = true;
       ctx.pipeline().addBefore(ctx.name(), null, new ChunkedRecordsResponseWriter());
     }

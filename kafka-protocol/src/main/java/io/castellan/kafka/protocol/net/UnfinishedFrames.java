@@ -21,13 +21,14 @@ public final class UnfinishedFrames {
   private final Set<KafkaFrameDecoder> decoders = ConcurrentHashMap.newKeySet();
 
   /**
-   * True while a memory limit check is queued on the event loop of the connection that holds the
-   * most memory. That check closes the connection if the limit is still exceeded.
+   * True while a check of the memory limit for partially received frames is pending. The check runs
+   * on the event loop of the connection that holds the most memory, and closes that connection if
+   * the limit is still exceeded.
    */
   private final AtomicBoolean checkPending = new AtomicBoolean();
 
   /**
-   * Creates a limit to share between connections.
+   * Creates a memory limit for partially received frames that connections share.
    *
    * @param maxBytes the total size of partial frames above which connections are closed
    */
@@ -54,8 +55,9 @@ public final class UnfinishedFrames {
   }
 
   /**
-   * Records a change in the size of a partial frame's buffer (negative when it is released). If the
-   * limit is exceeded, schedules a check on the connection that holds the most memory.
+   * Adds the given number of bytes, which may be negative, to the memory used by partially received
+   * frames. If the total exceeds the limit, schedules a task to close the connection that holds the
+   * most memory, unless the total has dropped by then.
    */
   void add(int deltaBytes) {
     if (bytes.addAndGet(deltaBytes) > maxBytes
@@ -74,9 +76,9 @@ public final class UnfinishedFrames {
   }
 
   /**
-   * Checks whether partially received frames still exceed their memory limit. Runs on the event
-   * loop of the connection that was selected for closing, whose frame may have been completed since
-   * it was selected.
+   * Checks again whether partially received frames exceed their shared memory limit. Runs on the
+   * event loop of the connection that was selected for closing. That connection is not closed if it
+   * has received the rest of its frame in the meantime.
    *
    * @throws DecodeException if the connection must be closed
    */

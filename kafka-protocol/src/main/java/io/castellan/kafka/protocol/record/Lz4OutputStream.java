@@ -29,7 +29,8 @@ final class Lz4OutputStream extends BlockCompressionOutputStream {
     out.writeIntLE(Lz4InputStream.MAGIC)
         .writeByte(Lz4InputStream.VERSION_BITS | Lz4InputStream.INDEPENDENT_BIT)
         .writeByte(BLOCK_SIZE_CODE << 4);
-    // KAFKA-3160: magic 0 clients expect the header checksum to include the frame magic.
+    // KAFKA-3160: clients that use message format v0 expect the LZ4 header checksum to also cover
+    // the LZ4 frame's magic number.
     int from = standardChecksum ? start + 4 : start;
     byte[] hashed = new byte[out.writerIndex() - from];
     out.getBytes(from, hashed);

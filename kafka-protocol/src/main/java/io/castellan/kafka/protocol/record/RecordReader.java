@@ -33,11 +33,11 @@ public final class RecordReader implements Closeable {
    * Selects whether the reader returns whole records or only their offsets, timestamps and sizes.
    */
   public enum Depth {
-    /** Exposes the key, value and headers as well as the record's metadata. */
+    /** The reader returns each record's key, value and headers as well as its metadata. */
     WHOLE,
     /**
-     * Exposes only offsets, timestamps and sizes. Keys, values and headers are skipped, so a record
-     * of any size can be read with the smallest decompression buffer.
+     * The reader returns only each record's offset, timestamp and sizes. It skips keys, values and
+     * headers, so even a very large record needs only a small decompression buffer.
      */
     SHAPE
   }
@@ -45,8 +45,9 @@ public final class RecordReader implements Closeable {
   private static final int WINDOW_BYTES = 16 * 1024;
 
   /**
-   * The maximum decompressed size of a batch. It equals the size of the largest record that Apache
-   * Kafka can hold in memory, and bounds the CPU time that a decompression bomb can consume.
+   * The maximum decompressed size of a batch, in bytes. The limit bounds the CPU time that a
+   * decompression bomb can consume. Its value is the size of the largest record that Apache Kafka
+   * can hold in memory.
    */
   static final long MAX_BODY_BYTES = Integer.MAX_VALUE - 8;
 

@@ -186,16 +186,16 @@ public final class Records {
   }
 
   /**
-   * Returns a view of the record batch (magic 2) that the iterator must currently point to. The
-   * view is valid until the next call to {@link #next}.
+   * Returns a view of the current record batch. The iterator must be positioned at a magic 2 batch.
+   * The view is valid until the next call to {@link #next}.
    */
   public RecordBatch batch() {
     return batch.wrap(buffer(), start);
   }
 
   /**
-   * Returns a view of the legacy message (magic 0 or 1) that the iterator must currently point to.
-   * The view is valid until the next call to {@link #next}.
+   * Returns a view of the current legacy message. The iterator must be positioned at a magic 0 or
+   * magic 1 message. The view is valid until the next call to {@link #next}.
    */
   public LegacyMessages legacy() {
     return legacy.wrap(buffer(), start);

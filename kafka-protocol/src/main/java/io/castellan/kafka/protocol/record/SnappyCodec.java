@@ -22,8 +22,9 @@ final class SnappyCodec {
   static final int VERSION = 1;
 
   /**
-   * The maximum compression ratio that a block may declare. Snappy expands 3 bytes to at most 64,
-   * so a higher ratio is invalid and can be rejected before allocating.
+   * The highest compression ratio that a valid Snappy block can have, because 3 compressed bytes
+   * expand to at most 64. A block that declares a higher ratio is rejected before any memory is
+   * allocated for it.
    */
   private static final int MAX_COMPRESSION_RATIO = 22;
 

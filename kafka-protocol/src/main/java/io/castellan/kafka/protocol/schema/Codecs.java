@@ -56,8 +56,7 @@ public final class Codecs {
    * @param type a record annotated with {@link Api} or {@link Versions}
    * @throws IllegalArgumentException if the message has no such version
    */
-  // The cast is safe, because the cache stores under each message type only the codecs for that
-  // type.
+  // The cast is safe, because the cache is keyed by message type.
   @SuppressWarnings("unchecked")
   public <T extends Record> Codec<T> of(Class<T> type, int version) {
     @Nullable Codec<?>[] versions = byType.get(type);
@@ -73,8 +72,9 @@ public final class Codecs {
         compiler == null
             ? interpreted
             : new LazilyCompiledMessageCodec<>(type, interpreted, compiler, hotAfter);
-    // Each message type's array of codecs, indexed by version, is copy-on-write, so readers never
-    // see a partial update. Two threads may build the same codec, which is harmless.
+    // The cache holds one array of codecs per message type, indexed by version. Copy the array
+    // instead of modifying it, so that other threads never see a partial update. Two threads may
+    // build the same codec, which is harmless.
     byType.merge(
         type,
         withVersion(built, version, new Codec<?>[0]),

@@ -4,7 +4,8 @@ package io.castellan.kafka.protocol.schema;
 public sealed interface FieldType {
 
   /**
-   * Returns the minimum encoded size of a value, which is used to validate array lengths.
+   * Returns the minimum encoded size of a value of this type. The decoder uses this size to check
+   * that an array's declared length fits in the remaining bytes.
    *
    * @param flexible whether lengths use the compact encoding
    */

@@ -65,9 +65,9 @@ final class GeneratedCodecFieldMethods {
   }
 
   /**
-   * Reads a struct's tagged fields into an array that is indexed by field, in declaration order.
-   * The elements for non-tagged fields are unused. The result may be the shared {@code defaults}
-   * array, so it must not be modified.
+   * Reads a struct's tagged fields into an array that has one element per declared field. The
+   * elements for non-tagged fields are unused. The caller must not modify the result, because it
+   * may be the shared {@code defaults} array.
    */
   static @Nullable Object[] readTags(
       MessageSchema schema, @Nullable Object[] defaults, WireReader in) {

@@ -83,8 +83,8 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
   }
 
   /**
-   * Reads a nullable struct in a tagged field. A nullable struct is preceded by a marker that is 1
-   * if the struct is present. The null marker is -1 in a regular field but 0 in a tagged field.
+   * Reads a nullable struct that is stored in a tagged field. A leading marker is 1 if the struct
+   * is present and 0 if it is null. (In a non-tagged field, the marker for null is -1.)
    */
   private static @Nullable Object readNullableTaggedStruct(
       MessageSchema struct, FieldSchema field, WireReader in) {

@@ -25,8 +25,8 @@ final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
   private static final int MAX_EXPECTED_BYTES = 1 << 20;
 
   /**
-   * The number of message bytes that count as one additional use of the codec. Counting bytes as
-   * well as messages means that a codec for large messages is compiled sooner.
+   * A message codec is compiled after a number of uses. Each message counts as one use, plus one
+   * more for every this many bytes, so that a codec for large messages is compiled sooner.
    */
   private static final int BYTES_PER_USE = 1024;
 
@@ -99,8 +99,8 @@ final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
         throw unchecked(e);
       }
     }
-    // Update the estimated size of the next message. It rises immediately after a large message and
-    // falls slowly, since messages of one type tend to have similar sizes.
+    // Update the size estimate for the next message's buffer. Messages of one type tend to have
+    // similar sizes, so the estimate rises immediately after a large message and falls only slowly.
     int written = out.buffer().writerIndex() - start + FRAME_OVERHEAD;
     expectedBytes = Math.max(written, expectedBytes - (expectedBytes >> 4));
   }

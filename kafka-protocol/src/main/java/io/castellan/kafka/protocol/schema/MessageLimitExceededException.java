@@ -10,11 +10,13 @@ public final class MessageLimitExceededException extends RuntimeException {
   /** Identifies the limit that was exceeded. */
   public enum Limit {
     /**
-     * The number of array elements and tagged fields; see {@link MessageDecodeLimits#maxEntries}.
+     * The limit on the number of array elements and tagged fields in a decoded message; see {@link
+     * MessageDecodeLimits#maxEntries}.
      */
     ENTRIES,
     /**
-     * The total size of strings and byte fields; see {@link MessageDecodeLimits#maxCopiedBytes}.
+     * The limit on the total size of strings and byte fields in a decoded message; see {@link
+     * MessageDecodeLimits#maxCopiedBytes}.
      */
     COPIED_BYTES,
     /** The limit on the encoded size of an outgoing message, excluding its record batches. */

@@ -10,10 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A complete outgoing frame, including its length prefix: one buffer of encoded fields, plus the
- * record batches to insert at positions within it. The frame has a single owner, which must dispose
- * of it exactly once: with {@link #transferTo}, with {@link #release}, or by taking a non-null
- * buffer from {@link #whole}.
+ * A complete outgoing frame, including its length prefix. It consists of one buffer of encoded
+ * fields, plus the record batches to insert at given positions in that buffer.
+ *
+ * <p>The frame has a single owner, which must dispose of it exactly once by calling {@link
+ * #transferTo} or {@link #release}. A call to {@link #whole} that returns a buffer also disposes of
+ * the frame.
  */
 public final class OutboundFrame {
 
@@ -55,10 +57,10 @@ public final class OutboundFrame {
   /**
    * Serializes a response into a frame, with a size limit.
    *
-   * @param maxBytes the maximum size, excluding record batches and shared buffers; checked after
-   *     each array element
+   * @param maxBytes the maximum size, checked after each array element. Record batches and
+   *     pre-encoded buffers that are sent without copying do not count
    * @throws MessageLimitExceededException if the response is too large, in which case the caller
-   *     still owns its record batches
+   *     still owns the response's record batches
    */
   public static <T extends Record> OutboundFrame response(
       ByteBufAllocator allocator,
@@ -131,10 +133,11 @@ public final class OutboundFrame {
   }
 
   /**
-   * Transfers ownership of the frame if it consists of a single buffer.
+   * Returns the frame's buffer and passes its ownership to the caller, provided that the frame
+   * consists of a single buffer.
    *
-   * @return the buffer, which the caller must release, or null if the frame contains record batches
-   *     and nothing was transferred
+   * @return the buffer, which the caller must release, or null if the frame contains record
+   *     batches, in which case the frame keeps its buffers
    */
   public @Nullable ByteBuf whole() {
     return insertions.isEmpty() ? buffer : null;

@@ -3,13 +3,16 @@ package io.castellan.kafka.protocol.schema;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Record batches that a message carries without copying them: a buffer slice, a file region, or a
- * stream that is produced as it is sent.
+ * The record batches in a Kafka message, held without copying as a buffer slice, a file region or a
+ * stream that is produced while it is sent.
  *
- * <p>The holder of the message owns the payload. A decoded payload is a view of the frame and needs
- * no release; retain its buffer to keep it longer. A payload passed to a {@link WireWriter} belongs
- * to the caller until the frame is complete. It then belongs to the {@link OutboundFrame}, which
- * sends or releases it exactly once.
+ * <p>Whichever code holds the message owns this payload. In a decoded message, the payload is a
+ * view of the received frame and needs no release. Retain its buffer to use it after the frame is
+ * released.
+ *
+ * <p>A payload that is passed to a {@link WireWriter} still belongs to the caller until the frame
+ * is complete. It then belongs to the {@link OutboundFrame}, which sends or releases it exactly
+ * once.
  */
 public interface RecordsPayload {
 
@@ -17,12 +20,12 @@ public interface RecordsPayload {
   int sizeInBytes();
 
   /**
-   * Transfers ownership of the bytes so that they can be written to a channel. May be called once;
-   * if it fails, the caller still owns the payload.
+   * Returns the record bytes in a form that can be written to a channel, and passes their ownership
+   * to the caller. May be called only once. If the call fails, the caller must still release this
+   * payload.
    *
-   * @param frameBytes the total size of all record batches in the enclosing frame. It is an upper
-   *     bound on the memory that those batches occupy if they are read into memory, where they stay
-   *     until the peer has received them
+   * @param frameBytes the total size of all record batches in the enclosing frame. If the batches
+   *     are read into memory, they occupy at most this many bytes until the peer has received them
    * @return a {@code ByteBuf}, a Netty {@code FileRegion} or a {@link RecordsStream} of exactly
    *     {@link #sizeInBytes} bytes, which the caller must release
    */

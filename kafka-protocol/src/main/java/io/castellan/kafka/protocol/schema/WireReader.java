@@ -12,16 +12,17 @@ import org.jspecify.annotations.Nullable;
  * Reads Kafka's primitive types from a buffer. An instance reads one message and is confined to one
  * thread.
  *
- * <p>Lengths from the sender are validated before any allocation: every length against the
- * remaining bytes, and array lengths also against {@link #MAX_ELEMENTS} for the whole message. A
- * frame therefore causes at most a small multiple of its size to be allocated. A server can set
- * tighter bounds with {@link MessageDecodeLimits}.
+ * <p>Every length in the message is checked against the remaining bytes before any memory is
+ * allocated. The total number of array elements is also limited to {@link #MAX_ELEMENTS}. Decoding
+ * therefore allocates at most a small multiple of the frame's size. A server can set tighter bounds
+ * with {@link MessageDecodeLimits}.
  */
 public final class WireReader {
 
   /**
-   * The maximum total number of array elements in one message. The largest legitimate message is a
-   * full UpdateMetadata request for 200,000 partitions, with about eight array elements each.
+   * The maximum total number of array elements in one message. It allows for the largest legitimate
+   * message: a full UpdateMetadata request for 200,000 partitions, with about eight array elements
+   * per partition.
    */
   public static final int MAX_ELEMENTS = 1 << 22;
 
@@ -59,7 +60,10 @@ public final class WireReader {
     return entries;
   }
 
-  /** Returns the number of bytes counted against {@link MessageDecodeLimits#maxCopiedBytes}. */
+  /**
+   * Returns the total size of the strings and byte fields read so far. {@link
+   * MessageDecodeLimits#maxCopiedBytes} limits this size.
+   */
   public int copiedBytes() {
     return copiedBytes;
   }

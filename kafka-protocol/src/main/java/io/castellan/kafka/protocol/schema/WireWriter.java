@@ -25,9 +25,9 @@ public final class WireWriter {
   private static final int MIN_SHARED_BYTES = 4096;
 
   /**
-   * The buffer size above which Netty grows a buffer in fixed steps instead of doubling it. Growing
-   * in fixed steps makes the total copying time quadratic, so {@link #checkSize} expands buffers
-   * above this size before Netty does.
+   * The buffer size above which Netty grows a buffer in fixed steps instead of doubling it. Fixed
+   * steps make the total copying time quadratic. To avoid that, {@link #checkSize} grows such a
+   * large buffer by half before it fills up.
    */
   private static final int GROWTH_STEP_BYTES = 4 << 20;
 
@@ -49,9 +49,9 @@ public final class WireWriter {
   /**
    * Creates a writer with a size limit.
    *
-   * @param framed whether the output becomes an {@link OutboundFrame}, which can include buffers
-   *     without copying them
-   * @param maxBytes the limit that {@link #checkSize} enforces
+   * @param framed whether the output is for an {@link OutboundFrame}; if so, large pre-encoded
+   *     buffers are referenced instead of copied
+   * @param maxBytes the maximum size of the output, which {@link #checkSize} enforces
    */
   WireWriter(ByteBuf out, boolean framed, int maxBytes) {
     this.out = out;
@@ -60,8 +60,8 @@ public final class WireWriter {
   }
 
   /**
-   * Enforces the size limit. Called after each array element, so that writing stops soon after the
-   * limit is reached.
+   * Checks that the message written so far does not exceed its maximum size. Called after each
+   * array element, so that writing stops soon after the limit is reached.
    *
    * @throws MessageLimitExceededException if the buffer exceeds the limit
    */
@@ -204,11 +204,11 @@ public final class WireWriter {
   }
 
   /**
-   * Writes already encoded bytes that several messages share. Large buffers are not copied.
+   * Writes pre-encoded bytes that several messages share. A large buffer is sent without being
+   * copied.
    *
-   * @param value the bytes, which this writer takes ownership of and releases once they are sent. A
-   *     failed write might never release them, so their memory must be reclaimable by the garbage
-   *     collector
+   * @param value the bytes. This writer takes ownership of the buffer and releases it once it is
+   *     sent. The buffer must be garbage-collectable, because a failed write might never release it
    */
   public void writeShared(ByteBuf value) {
     if (framed && value.readableBytes() >= MIN_SHARED_BYTES) {

@@ -3,9 +3,9 @@ package io.castellan.kafka.protocol.schema;
 import java.util.AbstractList;
 
 /**
- * A list-valued message field that writes its own elements instead of leaving that to the message
- * codec. This lets data that is the same in many responses be cached in encoded form. It otherwise
- * behaves as an ordinary list.
+ * A list in a Kafka message that serializes its own elements, bypassing the message codec. This
+ * lets the broker cache the encoded bytes of data that is the same in many responses. In all other
+ * respects it is an ordinary list.
  *
  * @param <E> the element type
  */

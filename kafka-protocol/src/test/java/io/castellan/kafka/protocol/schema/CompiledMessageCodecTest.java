@@ -73,8 +73,8 @@ class CompiledMessageCodecTest {
   }
 
   private static <T extends Record> String writeErrorMessage(Codec<T> codec, T message) {
-    // With a compiling codec, the first write still uses reflection and triggers compilation. Only
-    // the second write runs the compiled code.
+    // When compilation of message codecs is enabled, the first write still uses reflection and
+    // triggers the compilation. Only the second write runs the compiled code.
     assertThrows(IllegalArgumentException.class, () -> codec.write(message, Unpooled.buffer()));
     return String.valueOf(
         assertThrows(IllegalArgumentException.class, () -> codec.write(message, Unpooled.buffer()))

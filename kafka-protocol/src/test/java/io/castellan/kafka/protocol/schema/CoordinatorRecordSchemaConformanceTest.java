@@ -29,12 +29,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 class CoordinatorRecordSchemaConformanceTest {
 
   /**
-   * A message type to test, with the name of its schema in Apache Kafka.
+   * A message type to test, with the name of its schema in Apache Kafka. Both version counts are
+   * sums over Kafka 3.9 and the latest release.
    *
-   * @param comparedVersions how many versions the schema test must compare, counting those of Kafka
-   *     3.9 and of the latest release separately
-   * @param roundTripVersions how many versions the round-trip test must cover, counted in the same
-   *     way
+   * @param comparedVersions the number of versions that the schema test must compare
+   * @param roundTripVersions the number of versions that the round-trip test must cover
    */
   record Message(
       String name, Class<? extends Record> type, int comparedVersions, int roundTripVersions) {
@@ -46,9 +45,9 @@ class CoordinatorRecordSchemaConformanceTest {
 
   static List<Message> messages() {
     return List.of(
-        // The list includes the keys of the coordinator records. What Kafka 3.9 calls a key's
-        // version is the record type in the latest release, where each key schema starts at version
-        // 0.
+        // The list includes the key schemas of the coordinator records. Kafka 3.9 identifies a
+        // record's type by the version of its key. The latest release has an explicit record type
+        // instead, and each key schema starts at version 0.
         new Message("OffsetCommitKey", OffsetCommitRecord.Key.class, 3, 3),
         new Message("OffsetCommitValue", OffsetCommitRecord.Value.class, 9, 10),
         new Message("GroupMetadataKey", GroupMetadataRecord.Key.class, 1, 1),

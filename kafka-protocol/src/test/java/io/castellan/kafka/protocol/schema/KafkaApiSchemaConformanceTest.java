@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Test;
 /** Compares every field of every message version with Apache Kafka's JSON schemas. */
 class KafkaApiSchemaConformanceTest {
 
-  /** Maps each field that the latest Apache Kafka release renamed to its new name. */
+  /**
+   * The message fields that the latest Apache Kafka release renamed, as a map from old name to new
+   * name.
+   */
   private static final Map<String, String> RENAMED =
       Map.of("TxnOffsetCommitRequest.generationId", "generationIdOrMemberEpoch");
 
@@ -83,9 +86,9 @@ class KafkaApiSchemaConformanceTest {
       return 0;
     }
     assertEquals(String.valueOf(key.id()), schema.get("apiKey"), message);
-    // Compare each field's "ignorable" flag only with the latest Apache Kafka release. Kafka 3.9
-    // sets that flag differently on some topic name fields, which later API versions replace with
-    // topic ids.
+    // Check the "ignorable" flags against the latest Apache Kafka release, unless only Kafka 3.9
+    // has this message. The two releases disagree about that flag on some topic name fields that
+    // topic ids have replaced.
     boolean compareIgnorable =
         apache == ApacheMessageSchemaLoader.LATEST
             || ApacheMessageSchemaLoader.LATEST.schema(message) == null;
@@ -139,8 +142,8 @@ class KafkaApiSchemaConformanceTest {
   }
 
   /**
-   * Adds a one-line description of each field that Apache Kafka's schema defines in the given
-   * version to {@code lines}.
+   * Appends one line to {@code lines} for each field that Apache Kafka's schema defines in the
+   * given version. The line describes the field.
    */
   private static void describeApacheFields(
       String message,

@@ -137,8 +137,8 @@ class MalformedKafkaMessageDecodingTest {
     for (Codecs codecs : List.of(Codecs.interpreted(), Codecs.compiling(Runnable::run, 0))) {
       Codec<T> codec = codecs.of(type, version);
       ByteBuf in = hex(hex);
-      // With a compiling codec, the first read still uses reflection and triggers compilation. Only
-      // the second read runs the compiled code.
+      // When compilation of message codecs is enabled, the first read still uses reflection and
+      // triggers the compilation. Only the second read runs the compiled code.
       assertThrows(DecodeException.class, () -> codec.read(in.duplicate()));
       assertEquals(message, assertThrows(DecodeException.class, () -> codec.read(in)).getMessage());
     }
@@ -153,8 +153,8 @@ class MalformedKafkaMessageDecodingTest {
     try {
       codec.read(in);
     } catch (DecodeException expected) {
-      // A DecodeException is allowed but not required: corrupting a field other than a length only
-      // changes the decoded value.
+      // The corrupted message may or may not decode successfully. Corrupting a field other than a
+      // length often only changes the decoded value.
     }
     long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
     assertTrue(

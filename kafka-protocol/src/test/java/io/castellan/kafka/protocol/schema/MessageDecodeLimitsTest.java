@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that read and write limits behave the same in the interpreted and compiled codecs. */
 class MessageDecodeLimitsTest {
   /**
-   * A request with two topics of three partitions each. Decoding it counts eight array elements and
-   * ten string bytes against the limits.
+   * A request with two topics of three partitions each. For the decoding limits, it has eight array
+   * elements and ten bytes of strings.
    */
   private static final DescribeProducers.Request REQUEST =
       new DescribeProducers.Request(
@@ -29,8 +29,8 @@ class MessageDecodeLimitsTest {
     Codec<DescribeProducers.Request> codec =
         (compiled ? Codecs.compiling(Runnable::run, 0) : Codecs.interpreted())
             .of(DescribeProducers.Request.class, 0);
-    // Read once so that a compiling codec switches from reflection to its compiled code before the
-    // test uses it.
+    // The first read triggers compilation of the message codec, if compilation is enabled. Do that
+    // read here, so that the test runs the compiled code.
     codec.read(encoded(codec));
     return codec;
   }
@@ -77,7 +77,7 @@ class MessageDecodeLimitsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void writingResponseAboveSizeLimitThrowsAndReleasesBuffer(boolean compiled) {
+  void serializingOversizedResponseThrowsAndReleasesBuffer(boolean compiled) {
     Codec<DescribeProducers.Response> codec =
         (compiled ? Codecs.compiling(Runnable::run, 0) : Codecs.interpreted())
             .of(DescribeProducers.Response.class, 0);
