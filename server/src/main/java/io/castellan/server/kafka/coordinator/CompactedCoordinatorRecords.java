@@ -68,7 +68,8 @@ final class CompactedCoordinatorRecords implements CoordinatorRecordSink {
   ReadProgress readLog(CoordinatorLog log, int partition, long from) {
     CoordinatorLoader loader = new CoordinatorLoader(this);
     long[] completeUpTo = {from};
-    // The error code is ignored, because the records read before a failure are still valid.
+    // Ignore the result of the log read. Even if it fails partway, the records read until then are
+    // valid.
     log.read(
         partition,
         from,

@@ -103,7 +103,10 @@ final class CoordinatorCheckpoint {
     return ByteBuffer.allocate(Integer.BYTES).putInt(block).array();
   }
 
-  /** Parses a header; returns null if it is missing or does not match the log. */
+  /**
+   * Parses a checkpoint's header. Returns null if the header is missing, or if the checkpoint was
+   * built from different log contents.
+   */
   private @Nullable Header parseIfValid(byte @Nullable [] header) {
     if (header == null || header.length != HEADER_BYTES) {
       return null;

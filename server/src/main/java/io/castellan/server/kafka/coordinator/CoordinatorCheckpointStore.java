@@ -14,12 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checkpoints of an internal topic's partitions, stored in one file in the data directory. The
- * file is created when a log first holds far more records than keys. On any failure it is deleted
- * with a warning, and coordinators load from their logs until the next restart.
+ * Stores checkpoints that speed up loading the coordinators of an internal topic. A checkpoint
+ * holds the latest value of every key in a partition. All checkpoints share one file in the data
+ * directory, which is created when a log first holds far more records than keys.
  *
- * <p>A single executor writes checkpoints, so loading a coordinator never waits for a write. A load
- * that meets a checkpoint being rewritten falls back to the log.
+ * <p>After any failure, the file is deleted and a warning is logged. Coordinators then load from
+ * their logs until the next restart.
+ *
+ * <p>A single executor writes the checkpoints, and loading never waits for it. If a checkpoint is
+ * being rewritten, the coordinator loads from the log instead.
  */
 public final class CoordinatorCheckpointStore implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CoordinatorCheckpointStore.class);
@@ -31,9 +34,9 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   static final int RECORDS_PER_ROUND = 100_000;
 
   /**
-   * A checkpoint is created only if it lets loading skip at least this many records. Opening the
-   * checkpoint file takes about as long as replaying this many, so a checkpoint that skips fewer
-   * would slow startup.
+   * The minimum number of log records that a checkpoint must save the coordinator from replaying.
+   * Opening the checkpoint file takes about as long as replaying this many records, so a smaller
+   * saving would slow down startup.
    */
   private static final int MIN_RECORDS_SAVED = 500_000;
 
@@ -209,8 +212,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
       CoordinatorCheckpoint checkpoint, CompactedCoordinatorRecords latest) {
     long from = checkpoint.restore(latest);
     if (from == CoordinatorCheckpoint.TORN) {
-      // Only this thread writes checkpoints, so a missing block cannot be due to a concurrent
-      // rewrite. The file is corrupt.
+      // A block of the checkpoint is missing. A concurrent rewrite cannot be the cause, because
+      // only this thread writes checkpoints, so the file is corrupt.
       throw new IllegalStateException("A block of the coordinator checkpoint is missing");
     }
     if (from == 0) {
@@ -261,7 +264,8 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
         e);
     close();
     try {
-      // Delete the checkpoint file, or the next start would fail on it as well.
+      // Delete the unusable checkpoint file, so that the broker does not hit the same failure after
+      // a restart.
       CheckpointKeyValueStoreFactory.delete(file);
     } catch (UncheckedIOException deleteFailure) {
       log.warn(

@@ -52,9 +52,11 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
   }
 
   /**
-   * Unloads the coordinator shard of a partition. After a storage error the controller elects
-   * another leader, so the shard is unloaded without checking the leader epoch. The epoch is also
-   * forgotten, because this broker may lead again in the same epoch if the log recovers.
+   * Unloads the coordinator shard of a partition.
+   *
+   * <p>After a storage error, the shard is unloaded regardless of the leader epoch, because the
+   * controller will elect another leader. The last known leader epoch is cleared too, so that the
+   * shard can be loaded again in that epoch if the log recovers.
    */
   private static void resign(
       CoordinatorRuntime<?> runtime, int partition, int leaderEpoch, ErrorCode error) {

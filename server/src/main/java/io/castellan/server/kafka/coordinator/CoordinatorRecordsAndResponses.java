@@ -29,9 +29,9 @@ public final class CoordinatorRecordsAndResponses {
   /**
    * Records that are appended as one batch.
    *
-   * @param producer the transactional producer, in which case the records are {@link
-   *     CoordinatorShard#replay replayed} when the transaction commits; null for a
-   *     non-transactional append
+   * @param producer the transactional producer, or null for a non-transactional append.
+   *     Transactional records are {@link CoordinatorShard#replay replayed} when their transaction
+   *     commits.
    */
   public record Append(
       List<CoordinatorRecord> records, @Nullable Producer producer, CommitCallback whenCommitted) {}

@@ -26,9 +26,10 @@ public final class CoordinatorRouter<S extends CoordinatorShard> {
   }
 
   /**
-   * Returns the internal topic partition for a key, as Apache Kafka computes it. It uses the
-   * absolute value of the hash, with {@code Integer.MIN_VALUE} as 0, and not the sign-bit mask that
-   * Apache Kafka uses elsewhere.
+   * Returns the internal topic partition for a key, as Apache Kafka computes it: the absolute value
+   * of the key's hash code, modulo the partition count. A hash code of {@code Integer.MIN_VALUE}
+   * counts as 0. Masking off the sign bit, as Apache Kafka does elsewhere, would give different
+   * partitions.
    */
   public static int partitionOf(String key, int partitionCount) {
     int hash = key.hashCode();

@@ -43,8 +43,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   static final int ANY_EPOCH = -1;
 
   /**
-   * The maximum number of responses that a task sends from the submitting thread when it runs
-   * inline there. If it has more, the lane's own thread sends them, so that the submitter is not
+   * The maximum number of responses that a task may send while it runs on the submitter's thread.
+   * If a task has more responses, the lane's thread sends them, so that the submitter is not
    * delayed.
    */
   private static final int MAX_INLINE_RESPONSES = 16;
@@ -154,8 +154,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       context.lane.execute(
           () -> {
             if (leaderEpoch < 0 || leaderEpoch >= context.leaderEpoch) {
-              // A negative epoch resets the known leader epoch, because a deleted partition may be
-              // recreated with leader epochs that start over.
+              // If the given leader epoch is negative, forget the last known epoch. The partition
+              // may have been deleted, and its leader epochs start over if it is recreated.
               context.leaderEpoch = Math.max(leaderEpoch, ANY_EPOCH);
               unload(context);
             }
@@ -283,9 +283,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Notifies the shard that its log is loaded, and returns false if the shard throws because its
-   * records are inconsistent. Only this partition is affected: it has no coordinator until the next
-   * load attempt.
+   * Notifies the shard that its log is loaded. Returns false if the shard finds its records
+   * inconsistent and throws. The partition then has no coordinator until the next load attempt;
+   * other partitions are unaffected.
    */
   private boolean tryInitialize(
       PartitionContext context,
@@ -488,8 +488,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
               context.lane.execute(
                   () -> {
                     // If the shard was unloaded while this append was in flight, report the append
-                    // as failed. The unload itself does not fail requests that are waiting for an
-                    // append.
+                    // as failed. This is the only place where the requests that wait for the append
+                    // get their error.
                     ErrorCode outcome =
                         context.shard == shard ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER;
                     if (outcome == ErrorCode.NONE) {
@@ -512,9 +512,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Passes the records of a successful append to the buffer that holds the records of open
-   * transactions. A transaction's records always reach that buffer before its commit or abort
-   * marker is handled, because the marker follows them in the log and is queued later on this lane.
+   * Reports successfully appended records to the buffer that tracks open transactions. A
+   * transaction's records are always reported before its commit or abort marker is handled. The
+   * marker follows the records in the log, so it is queued later on this lane.
    */
   private static void onWritten(
       PendingTransactionalRecords open,

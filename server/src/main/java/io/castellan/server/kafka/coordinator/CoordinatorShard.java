@@ -18,16 +18,18 @@ public interface CoordinatorShard {
   void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs);
 
   /**
-   * Returns whether loading must wait until the whole ISR has the log, so that the shard never acts
-   * on records that the next leader may not have.
+   * Returns whether a newly loaded shard must wait for the whole ISR to replicate the log before it
+   * serves requests. Waiting ensures that the shard never acts on records that the next leader may
+   * lack.
    */
   boolean waitsForReplicas();
 
   /**
-   * Returns whether the shard must be reloaded after the wall clock jumps. This is necessary if the
-   * shard compares the current time with stored timestamps. Such a reload does not change the
-   * leader epoch, so the shard must itself keep operations started before the reload from affecting
-   * the new instance.
+   * Returns whether the shard must be reloaded after the wall clock jumps. A shard that compares
+   * the current time with stored timestamps must return true.
+   *
+   * <p>Such a reload keeps the leader epoch, so the epoch does not fence operations that started
+   * before the reload. The shard must ignore those operations itself.
    */
   boolean reloadsOnClockJump();
 

@@ -5,16 +5,17 @@ import io.castellan.server.lane.ScheduledTaskHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clock and timer of a coordinator shard. The clock starts at the wall clock time when the
- * shard is loaded, and then advances monotonically. It is based on the wall clock because its
- * readings are stored in records. It must not jump, because session timeouts depend on it. Owned by
- * the shard's lane.
+ * The clock and timer of a coordinator shard. Owned by the shard's lane.
+ *
+ * <p>The clock starts at the wall clock time when the shard is loaded, so that its readings can be
+ * stored in records as timestamps. From then on it advances monotonically, so that wall clock jumps
+ * do not affect session timeouts.
  */
 final class CoordinatorTimer {
   /**
-   * The wall clock is considered to have jumped if it differs from the coordinator's clock by more
-   * than this. The tolerance is shorter than every timeout that is measured from a timestamp
-   * written by another broker.
+   * The largest difference between the wall clock and the coordinator's own clock that does not
+   * count as a wall clock jump. It is shorter than any timeout that starts at a timestamp written
+   * by another broker, so smaller differences are tolerable.
    */
   private static final int TOLERANCE_MS = 10_000;
 

@@ -8,10 +8,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays records into a shard and skips those that it cannot parse. A record written by a later
- * release, or by a client with write access to the topic, must not make the whole partition
- * unavailable on this and every future leader. The same applies to a corrupt batch, which counts as
- * one record. The first few skipped records are logged, and all are counted. Not thread-safe.
+ * Replays records into a shard, skipping unparseable records and corrupt batches. Not thread-safe.
+ *
+ * <p>An unparseable record can come from a later release or from a client with write access to the
+ * topic. If it failed the load, no broker could ever serve as the partition's coordinator.
+ *
+ * <p>The first few skipped records are logged, and all are counted. A corrupt batch counts as one
+ * record.
  */
 final class LenientCoordinatorRecordReplayer implements CoordinatorRecordSink {
   private static final Logger log = LoggerFactory.getLogger(LenientCoordinatorRecordReplayer.class);

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Buffers the records of open transactions by producer id. They are applied on a COMMIT marker and
  * discarded on an ABORT marker. Used by one thread at a time.
  *
- * <p>Of two records with the same key, the one with the higher offset wins, regardless of when the
- * other's transaction commits. Compaction keeps only that record, and the replayed state must not
- * depend on whether the log was compacted. Non-transactional records must therefore be reported
- * with {@link #onApplied}.
+ * <p>If two records have the same key, the one with the higher offset wins, whatever the order in
+ * which their transactions commit. This matches log compaction, so a replay gives the same state
+ * before and after compaction. A non-transactional record can supersede a buffered one, so it must
+ * be reported with {@link #onApplied}.
  */
 final class PendingTransactionalRecords implements OpenTransactionRecordKeys {
 

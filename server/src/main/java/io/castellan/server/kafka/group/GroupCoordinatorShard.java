@@ -239,8 +239,9 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   /**
    * Returns false: after loading, the group coordinator serves requests without waiting for the ISR
-   * to replicate its log. Groups should keep consuming while the partition is below its min ISR,
-   * and a lost offset commit only makes a group consume some records again.
+   * to replicate its log. This lets groups keep consuming while the {@code __consumer_offsets}
+   * partition is below its min ISR. The risk is a lost offset commit, which only makes a group
+   * consume some records again.
    */
   @Override
   public boolean waitsForReplicas() {

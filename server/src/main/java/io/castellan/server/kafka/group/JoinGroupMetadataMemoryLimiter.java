@@ -10,10 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the heap used by large JoinGroup metadata of classic group members, across all shards of a
- * broker. The coordinator keeps a member's metadata until the member leaves, even if the group is
- * too large to be written to the log. Joins with metadata of a normal size are always admitted.
- * Thread-safe.
+ * Limits the heap that large JoinGroup metadata of classic group members may use, across all shards
+ * of a broker. Joins with metadata of a normal size are always admitted. Thread-safe.
+ *
+ * <p>The log's size limit does not bound this memory: the coordinator keeps a member's metadata
+ * until the member leaves, even if the group's record is too large for the log.
  */
 public final class JoinGroupMetadataMemoryLimiter {
   private static final Logger log = LoggerFactory.getLogger(JoinGroupMetadataMemoryLimiter.class);

@@ -13,11 +13,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays offset commit records into one map per group. There may be millions of records, and
- * clients are waiting for the load while the JIT compiler is still warming up. The record format
- * used since Kafka 2.1 therefore has a dedicated fast parser. Other versions use the general codec,
- * which is fast only after millions of records. Equal strings and partitions are stored only once.
- * Not thread-safe.
+ * Replays offset commit records into one map per group. Equal strings and partitions share one
+ * object. Not thread-safe.
+ *
+ * <p>The log may hold millions of records, and clients wait while it loads. The general codec is
+ * slow until the JIT compiler has warmed up, which takes millions of records. The record format
+ * used since Kafka 2.1 therefore has a dedicated fast parser, and only other versions use the
+ * general codec.
  */
 final class OffsetCommitRecordReplayer {
   /**
@@ -38,7 +40,10 @@ final class OffsetCommitRecordReplayer {
   private final CachedStringReader topics = new CachedStringReader();
   private final CachedStringReader metadataStrings = new CachedStringReader();
 
-  /** Reads strings, reusing the previous instance when the bytes are the same. */
+  /**
+   * Reads strings from records. If a string has the same bytes as the previous one, the previous
+   * String object is reused.
+   */
   private static final class CachedStringReader {
     private byte[] bytes = {};
     private String text = "";

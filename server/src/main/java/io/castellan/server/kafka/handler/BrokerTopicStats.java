@@ -14,12 +14,18 @@ public final class BrokerTopicStats {
   private final LongAdder failedFetches = new LongAdder();
   private final LongAdder bytesToFollowers = new LongAdder();
 
-  /** Counts the partitions of a produce request, whether or not the appends succeed. */
+  /**
+   * Adds the number of partitions in a produce request to the produce request counter, whether or
+   * not the appends succeed.
+   */
   public void onProduce(int partitions) {
     produces.add(partitions);
   }
 
-  /** Counts the partitions of a fetch request from a consumer or follower. */
+  /**
+   * Adds the number of partitions in a consumer's or follower's fetch request to the fetch request
+   * counter.
+   */
   public void onFetch(int partitions) {
     fetches.add(partitions);
   }

@@ -9,8 +9,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs CPU-heavy requests on a separate thread pool. The pool is distinct from the event loops and
- * from the TLS and SASL threads, so such a request delays only others of its kind. The queue is
- * bounded because connections stop reading while they have many outstanding requests.
+ * from the TLS and SASL threads, so such a request delays only other CPU-heavy requests. The pool's
+ * queue cannot grow without limit, because the broker stops reading from a connection that has many
+ * outstanding requests.
  */
 public final class CpuHeavyRequestExecutor {
   private static final Logger log = LoggerFactory.getLogger(CpuHeavyRequestExecutor.class);

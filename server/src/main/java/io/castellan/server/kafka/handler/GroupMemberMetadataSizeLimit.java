@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the size of a group member's metadata. Its log record is written in one batch with those
- * of other members, so a record that is too large for the log would fail their requests too.
+ * Limits the size of a group member's metadata. The metadata of several members is written to the
+ * log in one batch, so one oversized record would make the requests of all those members fail.
  */
 public final class GroupMemberMetadataSizeLimit {
   /**

@@ -22,7 +22,7 @@ public final class KafkaRequestItemDeduplicator<T> {
   private final BitSet repeated = new BitSet();
 
   /**
-   * For each entry of the request, the index in {@link #distinct} of the entry that represents it.
+   * Maps the index of each request entry to its index in the deduplicated list, {@link #distinct}.
    */
   private final int[] slots;
 

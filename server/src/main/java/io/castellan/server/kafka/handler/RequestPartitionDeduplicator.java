@@ -13,7 +13,8 @@ public final class RequestPartitionDeduplicator {
   private RequestPartitionDeduplicator() {}
 
   /**
-   * Returns each topic once, with the last entry of each of its partitions.
+   * Removes duplicate topics and partitions from a request's topic list. If a partition is listed
+   * more than once, its last entry is kept.
    *
    * @param <T> the request's topic type
    * @param <P> the request's partition type

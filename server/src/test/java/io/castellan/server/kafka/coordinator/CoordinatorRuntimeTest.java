@@ -241,7 +241,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void commitMarkerArrivingDuringLoadDoesNotCommitTheNextTransaction() {
+  void commitMarkerReceivedDuringLoadDoesNotCommitProducersLaterTransaction() {
     appendTransactional(7, 0, "first");
     appendMarker(1, 7, ControlRecord.Type.COMMIT);
     appendTransactional(7, 2, "next");
@@ -410,7 +410,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void largeSetOfResponsesIsSentFromLaneInsteadOfCallingThread() throws InterruptedException {
+  void taskWithManyResponsesDoesNotSendThemOnSubmittingThread() throws InterruptedException {
     lead(0, 1);
     Lane lane = lanes.all().get(0);
     lane.start();
@@ -531,7 +531,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void firesShardTimerOnMonotonicClock() {
+  void coordinatorTimerIsUnaffectedByWallClockJumps() {
     lead(3, 0);
     runtime.submit(
         3, (shard, nowMs, out) -> shard.wakeAtMs = nowMs + 50, error -> results.add("refused"));

@@ -41,8 +41,8 @@ class OffsetCommitRecordReplayerTest {
   }
 
   /**
-   * The hand-written parser for value version 3 must agree with the codec, and fall back to the
-   * codec for other versions.
+   * Version 3 of the offset commit record value has a dedicated fast parser, and all other versions
+   * use the general codec. Both must return the committed offset correctly.
    */
   @Test
   void readsEveryValueVersion() {
@@ -93,7 +93,7 @@ class OffsetCommitRecordReplayerTest {
   }
 
   @Test
-  void tombstoneRemovesOffsetAndReplaySharesTopicPartitionInstancesAcrossGroups() {
+  void replayAppliesTombstonesAndReusesTopicPartitionObjects() {
     replay(OffsetCommitRecordSerde.key("a", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("b", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("c", PARTITION), value(3, ""));

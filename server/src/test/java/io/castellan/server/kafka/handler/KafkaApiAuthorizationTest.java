@@ -75,8 +75,8 @@ final class KafkaApiAuthorizationTest {
   }
 
   /**
-   * An unauthorized client gets an authorization error, because an unknown topic error would make
-   * operators look for a lost topic instead of a missing ACL.
+   * A client that is not authorized for a topic must get an authorization error. An unknown topic
+   * error would make operators look for a lost topic instead of a missing ACL.
    */
   @Test
   void authorizationErrorForTopicIdDoesNotRevealTopicName() throws Exception {

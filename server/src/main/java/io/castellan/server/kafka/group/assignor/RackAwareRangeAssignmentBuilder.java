@@ -35,7 +35,10 @@ final class RackAwareRangeAssignmentBuilder {
   private final MemberLoad[] assignees;
   private final int minQuota;
 
-  /** The number of members that may still get one partition more than the even share. */
+  /**
+   * The number of leftover partitions still to be assigned when the partitions do not divide evenly
+   * among the members. Each member may get at most one of them.
+   */
   private int extraPartitions;
 
   private static final class MemberLoad {
@@ -56,9 +59,9 @@ final class RackAwareRangeAssignmentBuilder {
     final NavigableSet<MemberLoad> memberLoads = new TreeSet<>(BY_LOAD);
 
     /**
-     * The partitions assigned to this rack's members, keyed by each partition's set of preferred
-     * racks. Partitions with the same key are interchangeable. To make space on a member, it is
-     * therefore enough to try moving one partition per key.
+     * The partitions assigned to this rack's members, grouped by their set of preferred racks. All
+     * partitions in one such group can move to the same racks, so the search for a movable
+     * partition tries only one per group.
      */
     final Map<Set<String>, Deque<Integer>> partitionsByRacks = new LinkedHashMap<>();
 
@@ -90,8 +93,9 @@ final class RackAwareRangeAssignmentBuilder {
   }
 
   /**
-   * Returns whether rack awareness can improve the assignment. That requires members in different
-   * racks, and a member whose rack is preferred by some partitions but not by all.
+   * Returns whether rack awareness can improve the assignment. It can only if the members are in
+   * different racks, and some member's rack is a preferred rack for some partitions but not for
+   * all.
    */
   static boolean isRackAwarenessUseful(
       List<AssignorMemberSpec> members, List<Set<String>> preferredRacks) {
@@ -148,9 +152,9 @@ final class RackAwareRangeAssignmentBuilder {
   }
 
   /**
-   * Assigns a partition to a member in one of the partition's preferred racks. If those members are
-   * full, tries to move one of their partitions to another rack that suits it equally well. Returns
-   * whether the partition was assigned.
+   * Assigns a partition to a member in one of the partition's preferred racks, and returns whether
+   * that succeeded. If all members in those racks are full, tries to make space by moving another
+   * partition to a different one of its preferred racks.
    */
   private boolean assignRackLocal(int partition, Set<Rack> tried) {
     List<Rack> candidates = new ArrayList<>();
@@ -177,9 +181,9 @@ final class RackAwareRangeAssignmentBuilder {
   }
 
   /**
-   * Reassigns one partition from a member in this rack to a member in another rack. Returns the
-   * member that lost the partition, to which the caller must assign another one, or null if no
-   * partition can move.
+   * Moves one partition from a member in this rack to a member in another rack. Returns the member
+   * that lost the partition, or null if no partition can move. The caller must assign that member
+   * another partition.
    */
   private @Nullable MemberLoad moveOneToOtherRack(Rack rack, Set<Rack> tried) {
     for (Deque<Integer> sameRacks : rack.partitionsByRacks.values()) {

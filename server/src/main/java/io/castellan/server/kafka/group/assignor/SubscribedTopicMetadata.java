@@ -38,8 +38,9 @@ public final class SubscribedTopicMetadata {
   }
 
   /**
-   * Returns the preferred racks for each partition number. A rack is preferred for number N if no
-   * other rack hosts partition N of more of the given topics. The order is deterministic.
+   * Returns the preferred racks for each partition number, in a deterministic order. For number N,
+   * it counts per rack how many of the topics have a replica of partition N there. The racks with
+   * the highest count are preferred.
    *
    * @param copartitioned topics with equal partition counts
    */

@@ -240,10 +240,12 @@ public final class ClassicGroup implements Group {
   }
 
   /**
-   * Resumes operation as a classic group after the log write for an upgrade to a consumer group
-   * failed. That write may have left consumer group records in the log, so the classic group is
-   * written again with tombstones for them. If this write also fails, a rebalance starts, so that
-   * no assignment is distributed until the log is repaired.
+   * Resumes this classic group after a failed upgrade to a consumer group.
+   *
+   * <p>The failed log write may have left consumer group records in the log. To repair the log,
+   * this method writes tombstones for those records and stores the classic group again. If the
+   * repair also fails, a rebalance starts, so that no assignment is distributed until the log is
+   * repaired.
    *
    * @param tombstones the tombstones for all records that the consumer group may have written
    */
@@ -350,7 +352,10 @@ public final class ClassicGroup implements Group {
     return !group.pendingMemberIds.isEmpty();
   }
 
-  /** Returns the group and its members, as DescribeGroups reports a stable group. */
+  /**
+   * Returns a snapshot of the group and its members, with the details that DescribeGroups reports
+   * for a group in the Stable state.
+   */
   public PersistedClassicGroup describe() {
     return group.snapshot(Map.of());
   }

@@ -137,7 +137,8 @@ final class ClassicJoinGroupProcessor {
       case COMPLETING_REBALANCE -> {
         if (member.protocols.equals(request.protocols())) {
           member.renewSession(nowMs);
-          // The member lost the response to its previous JoinGroup, so send it again.
+          // The member must have lost the response to its previous JoinGroup, so resend that
+          // response.
           out.respond(callback, group.joinResult(member));
         } else {
           updateAndRebalance(member, request, callback, nowMs, out);

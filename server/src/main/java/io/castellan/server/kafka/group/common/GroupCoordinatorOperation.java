@@ -13,9 +13,11 @@ public interface GroupCoordinatorOperation {
   default void apply(long nowMs) {}
 
   /**
-   * Reconciles the member with the target assignment and responds.
+   * Builds the operation's response, after reconciling the requesting member with the target
+   * assignment.
    *
-   * @param responses collects responses, which are sent once all changes of the batch are committed
+   * @param responses collects responses, which are sent once the log write that includes this
+   *     operation is committed
    */
   default void respond(long nowMs, CoordinatorRecordsAndResponses responses) {}
 

@@ -27,7 +27,10 @@ public enum GroupKind {
     this.text = text;
   }
 
-  /** Returns the group type that owns records with this key version, or null if there is none. */
+  /**
+   * Returns the group type whose {@code __consumer_offsets} records use this key version, or null
+   * if there is none.
+   */
   public static @Nullable GroupKind ofKey(short keyVersion) {
     return switch (keyVersion) {
       case 2 -> CLASSIC;

@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Deadlines by member id. Extending a deadline, which every heartbeat does, is O(1): the timer
- * stays at the earliest deadline set so far, and all members are scanned only when it fires. Owned
- * by its group.
+ * Tracks one deadline per group member. Owned by its group.
+ *
+ * <p>Every heartbeat extends a deadline, so that operation is O(1) and does not move the timer. The
+ * timer stays at the earliest deadline set so far, and the members are scanned only when it fires.
  */
 final class GroupMemberDeadlines {
   private final Map<String, Long> byMember = new HashMap<>();

@@ -13,22 +13,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a group's operations and writes their changes to the log, one batch at a time. Owned by its
+ * Runs a group's operations and writes their changes to the log, one write at a time. Owned by its
  * group.
  *
  * <p>A {@link GroupCoordinatorOperation} changes the group's {@link GroupCoordinatorRecordMap}s
- * immediately, so the next operation in the batch sees the changes, but no response is sent until
- * they are committed. Operations that arrive during a write wait and share the next batch, so
- * batches grow with load.
+ * immediately, so the next operation sees the changes. No response is sent until the changes are
+ * committed. Operations that arrive during a write wait and share the next write, so writes grow
+ * with load.
  *
  * <p>If a write fails, its changes are undone in reverse order and its operations are rejected.
- * Some records may have reached the log anyway (a timeout is ambiguous), and the next coordinator
- * would load them. The restored rows are therefore rewritten before any later change and before any
- * response, even for a read-only operation.
+ * After a timeout, some of its records may still have reached the log, and the next coordinator
+ * would load them. The restored state is therefore written to the log before any later change and
+ * before any response, even to a read-only operation.
  *
- * <p>A rebalance of thousands of members exceeds the maximum batch size and is split into several
- * batches. A coordinator that loads only the first ones sees a group epoch greater than the
- * assignment epoch and recomputes the target assignment.
+ * <p>A write that exceeds the maximum record batch size, as in a rebalance of thousands of members,
+ * is split into several record batches. A new coordinator may find only the first few in the log.
+ * It then sees a group epoch greater than the assignment epoch and recomputes the target
+ * assignment.
  */
 public final class GroupStateWriteQueue {
   /**
@@ -72,7 +73,8 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * A callback that runs after each log write of the group. It is not part of any group operation.
+   * A callback that runs after each of the group's log writes, whether the write succeeded or
+   * failed.
    */
   public interface WriteCallback {
     /** Called after a log write completes. The group's next write may already be in flight. */
@@ -118,8 +120,9 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Returns the tombstones that delete the whole group. These are the given tombstones plus any
-   * that are still queued, such as those for records that a failed write may have left in the log.
+   * Returns the tombstones that delete the whole group: the given ones, plus any that are still
+   * queued for the next write. Queued tombstones remove records such as those that a failed write
+   * may have left in the log.
    *
    * @param tableTombstones the tombstones for the group's in-memory state
    */
@@ -192,9 +195,10 @@ public final class GroupStateWriteQueue {
             logMayDiverge = false;
             next.addResponses(responses);
           } else {
-            // NOT_ENOUGH_REPLICAS means that nothing was appended, so the rolled-back state need
-            // not be rewritten to the log. This error can persist, and waiting for a rewrite would
-            // block read-only operations for that time.
+            // A failed write may still have reached the log, so the rolled-back state must normally
+            // be written again. Skip that for NOT_ENOUGH_REPLICAS, which means that nothing was
+            // appended. This error can last long, and read-only operations would be blocked until
+            // the rewrite succeeds.
             logMayDiverge |= batchIndex > 0 || error != ErrorCode.NOT_ENOUGH_REPLICAS;
             undo(batchChanges);
             ErrorCode rejection = GroupAppendErrorMapper.forModernGroup(error);

@@ -6,8 +6,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link GroupCoordinatorRecordMap} with at most one row, for group-level values such as the
- * epoch. Owned by its group.
+ * A single group-level value, such as the group epoch, that is stored as one log record. It is
+ * implemented as a {@link GroupCoordinatorRecordMap} with at most one entry. Owned by its group.
  *
  * @param <V> an immutable value
  */

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
  * The session timeouts and rebalance timeouts of the members of a consumer, share or streams group.
  * Owned by its group.
  *
- * <p>Expiry takes two steps, because an operation may have to wait for a log write. {@link
- * #pollExpired} ends the member's session, and a queued operation removes the member if it {@link
- * #isExpired} by then. A heartbeat in between renews the session and keeps the member.
+ * <p>A member expires in two steps, because its removal may have to wait for a log write. First,
+ * {@link #pollExpired} ends the member's session. Later, a queued operation removes the member if
+ * {@link #isExpired} is still true. A heartbeat between the two steps renews the session, so the
+ * member stays.
  */
 public final class MemberTimeouts {
   /** The delay before retrying the removal of a member after the write failed. */
@@ -28,8 +29,8 @@ public final class MemberTimeouts {
   private final GroupMemberDeadlines rebalances = new GroupMemberDeadlines();
 
   /**
-   * Whether a failed log write was rolled back and the members that it may have restored still need
-   * a session timeout.
+   * Whether a failed log write has just been rolled back. The rollback may have put removed members
+   * back in the group, and they still need a session timeout.
    */
   private boolean rolledBack;
 
@@ -86,8 +87,8 @@ public final class MemberTimeouts {
     } else if (!after.equals(before)) {
       scheduleRebalanceTimeout(memberId, deadlineMs);
     } else {
-      // Restart the rebalance timeout if it is not running. It may have expired already, with this
-      // heartbeat arriving before the member could be removed.
+      // Restart the rebalance timeout if it is not running. This happens if the timeout expired,
+      // but this heartbeat arrived before the member was removed.
       scheduleRebalanceTimeoutIfAbsent(memberId, deadlineMs);
     }
   }
@@ -138,8 +139,8 @@ public final class MemberTimeouts {
   }
 
   /**
-   * Called after each log write. If the write was rolled back, it may have restored removed
-   * members, so their removal is scheduled again.
+   * Called after each log write. Rolling back a failed write may put removed members back in the
+   * group, so in that case their removal is scheduled again.
    */
   public void onWritten(long nowMs) {
     if (rolledBack) {

@@ -17,8 +17,9 @@ public interface ModernGroup extends Group {
   /** Lets a group call back into the shard that holds it. */
   interface ShardHandle {
     /**
-     * Reschedules the group's timer because its next deadline may have moved earlier. Not needed
-     * during a request, after which the shard checks {@link Group#wakeAtMs} anyway.
+     * Reschedules the group's timer, because the group's next deadline may have moved earlier.
+     * Request handlers need not call this, because the shard checks {@link Group#wakeAtMs} after
+     * every request.
      */
     void rescheduleTimer();
 
@@ -33,8 +34,8 @@ public interface ModernGroup extends Group {
   }
 
   /**
-   * Applies a record during log replay. Records of different keys may arrive in any order, because
-   * a checkpoint does not preserve it, but the latest value of each key arrives last.
+   * Applies a record during log replay. For each key, the latest value arrives last. Records with
+   * different keys may arrive in any order, because a checkpoint does not preserve log order.
    *
    * @param keyVersion the record type
    * @param name the rest of the key after the group id, such as a member id; empty if there is none

@@ -59,8 +59,9 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
     ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
     String protocolName = group.protocolName();
     if (protocolName != null) {
-      // Members are carried over only if the classic group has selected a protocol. Otherwise no
-      // member has an assignment yet, and all must rejoin.
+      // Copy the classic group's members into the consumer group only if the classic group has
+      // selected a protocol. Without a protocol, no member has an assignment yet, and all members
+      // must rejoin.
       for (PersistedClassicGroup.StoredMember member : group.members()) {
         ConsumerProtocol.Subscription subscription =
             ConsumerProtocolSerde.subscription(member.subscription());

@@ -90,8 +90,8 @@ public final class ClassicToConsumerProtocolAdapter {
   }
 
   /**
-   * Handles a SyncGroup request, returning the assignment that was reconciled when the member
-   * joined.
+   * Handles a classic member's SyncGroup request. The response carries the assignment that the
+   * coordinator chose for the member during its JoinGroup.
    */
   public ClassicSyncGroupResult sync(ClassicSyncGroupRequest request, long nowMs) {
     ErrorCode validationError =
@@ -120,8 +120,8 @@ public final class ClassicToConsumerProtocolAdapter {
   }
 
   /**
-   * Handles a classic member's Heartbeat request. Returns REBALANCE_IN_PROGRESS, which makes the
-   * member rejoin, when it can take the next step towards its target assignment.
+   * Handles a classic member's Heartbeat request. If the member can move closer to its target
+   * assignment, returns REBALANCE_IN_PROGRESS to make it rejoin.
    */
   public ErrorCode heartbeat(
       String memberId, @Nullable String instanceId, int generation, long nowMs) {

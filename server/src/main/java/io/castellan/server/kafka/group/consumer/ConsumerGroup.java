@@ -256,9 +256,11 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   /**
-   * Returns the rule for when offset retention starts. For an empty group, it starts when the last
-   * member left, as in a classic group. Apache Kafka starts it at the commit time, so old offsets
-   * expire as soon as all consumers stop.
+   * Returns the rule for when the retention period of committed offsets starts. For an empty group,
+   * it starts when the last member left, as in a classic group.
+   *
+   * <p>This differs from Apache Kafka, which counts from the commit time and so expires old offsets
+   * as soon as all consumers stop.
    */
   @Override
   public OffsetRetention retention() {

@@ -33,7 +33,10 @@ public record ConsumerGroupOptions(
    * protocols.
    */
   public enum MigrationPolicy {
-    /** Only an empty group can change its protocol. */
+    /**
+     * Disables online migration: a group can switch between the classic and consumer protocols only
+     * while it is empty.
+     */
     DISABLED(false, false),
     /** Allows migration from the classic protocol to the consumer protocol. */
     UPGRADE(true, false),

@@ -134,10 +134,10 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   /**
-   * Returns the heartbeat interval. It is shortened while the member waits for unreleased
-   * partitions or a new target assignment; otherwise each rebalance step would take a full
-   * interval. The shortened interval is at least one millisecond per member, which limits waiting
-   * members to about 1,000 heartbeats per second in total.
+   * Returns the member's heartbeat interval. A member that waits for unreleased partitions or a new
+   * target assignment gets a shorter interval, to speed up the rebalance. The shorter interval
+   * grows by one millisecond per group member, so that all waiting members together send about
+   * 1,000 heartbeats per second.
    */
   private int intervalMs(ConsumerMemberAssignment after, MemberHeartbeatConfig heartbeatConfig) {
     boolean isWaiting =

@@ -17,12 +17,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bumps the group epoch when members or topic metadata change, and recomputes the target assignment
- * for it. Owned by its group.
+ * Bumps a consumer group's epoch when its members or topic metadata change, and recomputes the
+ * target assignment. Owned by its group.
  *
- * <p>An assignor run visits every member, and thousands may join within a second. It therefore runs
- * once per batch of operations, and again only after the configured interval, which defaults to one
- * millisecond per member. Members that join in between get a shortened heartbeat interval.
+ * <p>Computing an assignment visits every member, and thousands of members may join within a
+ * second. The assignor therefore runs at most once per log write and once per assignment interval.
+ * That interval defaults to one millisecond per member. Members that wait for the next run get a
+ * shorter heartbeat interval.
  */
 final class ConsumerTargetAssignmentUpdater {
   /**

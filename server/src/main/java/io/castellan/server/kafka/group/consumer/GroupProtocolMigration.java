@@ -66,8 +66,9 @@ final class GroupProtocolMigration {
   }
 
   /**
-   * Restores the classic group after the upgrade write failed, and fails waiting requests so that
-   * clients retry. The upgrade records may have reached the log anyway, so they are tombstoned.
+   * Restores the classic group after the log write that upgrades it to a consumer group has failed.
+   * Waiting requests get an error, so that clients retry. The consumer group's records may have
+   * reached the log despite the failure, so tombstones are written for them.
    */
   private void revertUpgrade(
       PersistedClassicGroup stored, long nowMs, CoordinatorRecordsAndResponses out) {

@@ -76,7 +76,10 @@ final class RegexSubscriptionRefresher {
     this.context = context;
   }
 
-  /** Returns the error response, or null if a member may subscribe with the expression. */
+  /**
+   * Checks whether a member may subscribe with the regular expression. Returns null if it may, and
+   * otherwise the error response.
+   */
   @Nullable ConsumerHeartbeatResult validate(String regex) {
     Set<String> subscribed = tables.index.regexes();
     if (regex.isEmpty() || subscribed.contains(regex)) {
@@ -159,9 +162,9 @@ final class RegexSubscriptionRefresher {
   }
 
   /**
-   * Records which regular expressions were resolved. If some are left, the first of them was being
-   * matched when the time limit expired, and it moves to the back of the queue. If that expression
-   * used up the whole time limit by itself, it is retried only after a backoff.
+   * Records which regular expressions were matched against the topic names before the time limit
+   * expired. The first unfinished expression moves to the back of the queue. If no expression
+   * finished, the first one is too slow on its own and is retried only after a backoff.
    */
   private void onResolved(Set<String> resolved, long nowMs) {
     unresolved.removeAll(resolved);

@@ -7,8 +7,10 @@ import java.util.Set;
 
 /**
  * Hashes the topic metadata that an assignment depends on: topic ids, partition counts and, if any
- * broker has a rack, replica placement. The racks themselves are not hashed. A broker's rack is
- * unknown while it is offline, and a broker going offline must not change the assignment.
+ * broker has a rack, replica placement.
+ *
+ * <p>Rack names are not hashed. An offline broker's rack is unknown, so hashing them would trigger
+ * a new assignment whenever a broker goes offline.
  */
 final class TopicMetadataHash {
   private static final long FACTOR = 0x9E3779B97F4A7C15L;

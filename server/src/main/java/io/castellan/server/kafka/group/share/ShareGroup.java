@@ -305,9 +305,9 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Returns true while a log write is in flight or the group has share partition state. Returning
-   * true prevents the group's automatic deletion, so an empty group with such state stays until an
-   * admin deletes it.
+   * Returns true while a log write is in flight or the group has share partition state, which keeps
+   * the group from being deleted automatically. An empty group with share partition state therefore
+   * stays until an admin deletes it.
    */
   @Override
   public boolean hasPendingMembers() {

@@ -110,9 +110,9 @@ final class ShareGroupRecordSerde {
   }
 
   /**
-   * Serializes the record that tracks which partitions have share state. For a topic that is being
-   * deleted, the record format has no field for its partitions. Castellan therefore stores those
-   * partitions in the record's list of initializing topics, which Apache Kafka can still load.
+   * Serializes the record that tracks which partitions have share state. The record format lists
+   * the topics being deleted, but not their partitions. Castellan stores those partitions in the
+   * record's list of initializing topics, so that Apache Kafka can still load the record.
    */
   static CoordinatorRecord statePartitionMetadata(
       String groupId, @Nullable ShareStatePartitionMetadata row) {

@@ -96,8 +96,8 @@ final class ShareStateInitAndDeleteSender {
   }
 
   /**
-   * Handles the result of deleting share partition state, and returns whether the group's record of
-   * partitions being deleted must be updated.
+   * Handles the result of deleting share partition state. Returns whether the group must update its
+   * stored list of partitions that await deletion.
    */
   boolean onStateDeleted(Set<TopicIdPartition> partitions) {
     deleteFailed =
@@ -107,8 +107,8 @@ final class ShareStateInitAndDeleteSender {
 
   private boolean onProgress(ShareStatePartitionMetadata after) {
     if (after.equals(stateMetadata())) {
-      // The share coordinator's response completed no pending initialization or deletion, so the
-      // request is sent again after the backoff.
+      // The share coordinator's response did not finish initializing or deleting any topic's state.
+      // The request will be sent again after the backoff.
       return false;
     }
     nextAttemptMs = 0;

@@ -88,8 +88,9 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy with the given partitions marked as initialized. A topic is left unchanged
-   * unless all of its initializing partitions are among the given ones.
+   * Returns a copy with the given partitions marked as initialized. A topic's partitions are marked
+   * only together: if any partition that awaits initialization is missing from the argument, the
+   * topic is left unchanged.
    */
   ShareStatePartitionMetadata markInitialized(Set<TopicIdPartition> partitions) {
     ShareStatePartitionMetadata after = this;
@@ -143,7 +144,10 @@ record ShareStatePartitionMetadata(
         : new ShareStatePartitionMetadata(initializing, initialized, remaining);
   }
 
-  /** Returns a copy in which the topic is neither initializing nor initialized. */
+  /**
+   * Returns a copy without the topic's initialized partitions and without its partitions that await
+   * initialization.
+   */
   ShareStatePartitionMetadata without(Uuid topicId) {
     return new ShareStatePartitionMetadata(
         without(initializing, topicId), without(initialized, topicId), deleting);

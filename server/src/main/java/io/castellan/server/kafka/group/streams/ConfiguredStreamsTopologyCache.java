@@ -53,8 +53,8 @@ final class ConfiguredStreamsTopologyCache {
   }
 
   /**
-   * Returns the metadata hash of the topics used by the topology that was last resolved against the
-   * cluster's topics.
+   * Returns a hash of the metadata of the topology's topics, as of the last time the topology was
+   * resolved.
    */
   long hash() {
     return hash;

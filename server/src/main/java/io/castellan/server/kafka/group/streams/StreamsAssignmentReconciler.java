@@ -167,8 +167,8 @@ final class StreamsAssignmentReconciler {
   }
 
   /**
-   * Returns whether the member may still hold a task that it must revoke: it reports the task in
-   * its old role, or it did not report its tasks.
+   * Returns whether the member may still hold a task that it must revoke. That is assumed if its
+   * heartbeat lists such a task in the role being revoked, or omits the owned tasks altogether.
    */
   private static boolean ownsAny(
       @Nullable Map<TaskId, StreamsTaskRole> owned,

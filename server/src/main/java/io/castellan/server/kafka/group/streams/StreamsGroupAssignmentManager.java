@@ -18,12 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state and logic shared by all operations of a streams group: its epochs and its task
- * assignment. Owned by its group.
+ * Manages the epochs and the task assignment of a streams group. Owned by its group.
  *
- * <p>A group epoch greater than the assignment epoch means that tasks must be reassigned. The two
- * differ during the initial rebalance delay and during the assignment interval, which keeps a large
- * group from being reassigned on every heartbeat.
+ * <p>A group epoch greater than the assignment epoch means that tasks must be reassigned. The
+ * reassignment waits for the initial rebalance delay and for the assignment interval. That interval
+ * keeps a large group from being reassigned on every heartbeat.
  */
 final class StreamsGroupAssignmentManager {
   private static final Logger log = LoggerFactory.getLogger(StreamsGroupAssignmentManager.class);
@@ -137,8 +136,8 @@ final class StreamsGroupAssignmentManager {
   }
 
   /**
-   * Notifies the member timeouts and the assignment timer that a failed log write was rolled back.
-   * Called once per operation in that write.
+   * Called when a failed log write is rolled back, once per operation in that write. Notifies the
+   * member timeouts, and allows the next target assignment to be computed immediately.
    */
   void onRollback() {
     timeouts.onRollback();

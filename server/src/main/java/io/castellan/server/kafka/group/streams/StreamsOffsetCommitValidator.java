@@ -47,8 +47,8 @@ final class StreamsOffsetCommitValidator {
   }
 
   /**
-   * Returns whether the partition's active task was assigned to the member at or before the epoch
-   * and is still held by it.
+   * Returns whether the member holds the active task that reads this partition, and has held it
+   * since the given member epoch or earlier.
    */
   private boolean wasAssignedAt(
       TopicPartition partition, int epoch, StreamsMemberAssignment assignment) {

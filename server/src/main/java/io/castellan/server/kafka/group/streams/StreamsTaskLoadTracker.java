@@ -162,8 +162,9 @@ final class StreamsTaskLoadTracker {
   // ---- client tags ----
 
   /**
-   * Returns the least loaded member that could take over the task without reducing the number of
-   * distinct client tag values (such as zones) among the task's hosts; null if there is none.
+   * Returns the least loaded member that can take over a copy of the task, or null if there is
+   * none. After the move, the task's copies must still span at least as many distinct client tag
+   * values, such as zones.
    */
   @Nullable Member leastLoadedWithEqualDiversity(Member replaced, TaskId task) {
     return leastLoaded(
@@ -171,9 +172,9 @@ final class StreamsTaskLoadTracker {
   }
 
   /**
-   * Finds a member to take over a task so that the task's hosts cover more distinct client tag
-   * values (such as zones). Of the members that add the most values, returns the least loaded one;
-   * null if no member adds any.
+   * Returns a member that can take over a copy of the task so that the task's copies span more
+   * distinct client tag values, such as zones. Among the members that add the most values, the
+   * least loaded one is chosen. Returns null if no member adds a value.
    */
   @Nullable Member leastLoadedWithMoreDiversity(Member replaced, TaskId task) {
     if (tagCount == 0) {

@@ -61,8 +61,8 @@ final class StreamsTopologyResolver {
   }
 
   /**
-   * Returns the status for missing or incorrectly copartitioned source topics, which only the user
-   * can fix; null if there are none.
+   * Returns the group status to report if source topics are missing or incorrectly copartitioned,
+   * or null if the source topics are valid. Only the user can fix these problems.
    */
   private @Nullable StreamsGroupStatus validateSourceTopics() throws StreamsGroupException {
     Set<String> missing = new TreeSet<>();

@@ -76,9 +76,10 @@ public final class DescribeConfigsHandler
   private record CacheKey(byte type, boolean named, Map<String, String> config) {}
 
   /**
-   * A list of DescribeConfigs results that computes each one only when the response encoder reads
-   * it. A result is hundreds of times larger than its request entry, so only one is held in memory
-   * at a time, and no more are computed once the response exceeds its size limit.
+   * A list of DescribeConfigs results, each computed only when the response encoder reads it. This
+   * bounds memory use, because a result is hundreds of times larger than its entry in the request.
+   * Only one result is held at a time, and no more are computed once the response exceeds its size
+   * limit.
    */
   private final class LazyResults extends AbstractList<Result> {
     private final RequestContext context;

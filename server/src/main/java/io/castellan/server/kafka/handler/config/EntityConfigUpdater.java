@@ -121,8 +121,8 @@ public final class EntityConfigUpdater {
   }
 
   /**
-   * Returns whether the visible config has the new value of every changed key. Other keys are
-   * ignored, since they may have been modified concurrently.
+   * Returns whether the config in this broker's metadata cache has the new value of every changed
+   * key. Other keys are ignored, because another request may have modified them concurrently.
    */
   private static boolean reflectsChange(
       Map<String, String> visible, Map<String, String> before, Map<String, String> after) {

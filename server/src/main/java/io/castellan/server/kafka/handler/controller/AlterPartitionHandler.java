@@ -122,8 +122,10 @@ public final class AlterPartitionHandler
 
   /**
    * Returns the name of the topic with this ID. Falls back to the controller's state, because the
-   * metadata cache may lag behind a newly elected controller, and an Apache Kafka leader that gets
-   * an unknown topic error does not retry until its epoch changes.
+   * metadata cache may lag behind a newly elected controller.
+   *
+   * <p>A wrong unknown topic error must be avoided: an Apache Kafka leader that gets it does not
+   * retry AlterPartition until the leader epoch changes.
    */
   private @Nullable String topicName(ActiveControllerApi controller, Uuid topicId) {
     TopicImage topic = metadataCache.image().topic(topicId);

@@ -14,20 +14,19 @@ import org.slf4j.LoggerFactory;
  * Creates the payloads of a fetch response whose records were read from disk rather than the page
  * cache. Owned by the lane that reads them.
  *
- * <p>If no caught-up consumers share the event loop, throughput comes first. The next range of the
- * log is read ahead while this response is in flight, so that the disk is not idle while the client
- * processes the response.
+ * <p>If no caught-up consumer shares the event loop, the following log data is prefetched while the
+ * response is in flight. This keeps the disk busy while the client processes the response.
  *
- * <p>Otherwise the latency of the caught-up consumers comes first, and {@link
- * CatchUpFetchThrottler} rate-limits the response. Nothing is read ahead then, because under a CPU
- * quota the extra CPU time would get the whole process throttled.
+ * <p>Otherwise {@link CatchUpFetchThrottler} rate-limits the response, to protect the latency of
+ * the caught-up consumers. Prefetching is then disabled: it costs CPU time, which could get the
+ * whole process throttled under a CPU quota.
  */
 final class CatchUpFetchPayloadFactory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CatchUpFetchPayloadFactory.class);
 
   /**
-   * A response slice up to this size is sent at once instead of in rate-limited chunks, because
-   * sending it takes less time than waiting for the scheduler.
+   * The size up to which a partition's fetched records are sent at once, without rate limiting.
+   * Sending so few bytes is faster than queuing them in the rate limiter.
    */
   private static final int MIN_PACED_BYTES = 16 * 1024;
 
@@ -41,9 +40,12 @@ final class CatchUpFetchPayloadFactory implements AutoCloseable {
   }
 
   /**
-   * Creates a factory for a fetch that reads old data from disk. If caught-up consumers share the
-   * event loop, the response is rate-limited to protect their latency; otherwise the log is read
-   * ahead. Must be called on that event loop.
+   * Creates a factory for the payloads of a fetch that reads old data from disk. Must be called on
+   * the connection's event loop.
+   *
+   * <p>If that event loop also serves caught-up consumers, the response is rate-limited to protect
+   * their latency. Otherwise the log data that follows the fetched records is prefetched into the
+   * page cache.
    *
    * @param forFollower whether the fetch is from a follower. Followers are never rate-limited here,
    *     because producers wait for replication and the replication quota already applies.

@@ -6,14 +6,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Shares one event loop between tail readers, which are caught up with the log, and backfills,
- * which read old data from disk. Owned by that event loop.
+ * Rate-limits fetches of old data from disk, so that they do not delay caught-up consumers on the
+ * same event loop. Owned by that event loop.
  *
- * <p>Sending 1 MiB takes as long as serving about ten tail reads, and a backfill always has more to
- * send. While the loop has a tail reader, backfills therefore send their responses in chunks, and
- * the loop polls its sockets at least every half millisecond. All backfills together get a fixed
- * share of the loop's time, enforced by a token bucket of nanoseconds. It meters time rather than
- * bytes because the cost of a byte depends on the machine and on TLS.
+ * <p>Sending 1 MiB of old data takes as long as serving about ten caught-up fetches, and a lagging
+ * consumer always wants more. While a caught-up consumer is active, old data is therefore sent in
+ * chunks, and the loop polls its sockets at least every half millisecond.
+ *
+ * <p>A token bucket gives all fetches of old data together a fixed share of the loop's time. It
+ * counts nanoseconds rather than bytes, because the cost of sending a byte depends on the machine
+ * and on TLS.
  */
 public final class CatchUpFetchThrottler implements Executor {
   /** Schedules tasks on the event loop. */
@@ -28,9 +30,9 @@ public final class CatchUpFetchThrottler implements Executor {
   static final long TAIL_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The most sending time that the token bucket can save up, and also the most by which it can be
-   * overdrawn. The first limit prevents a burst of chunks after the event loop ran late. The second
-   * keeps a thread pause during one send from delaying later chunks for long.
+   * The limit on the token bucket's balance of sending time, in both directions. The upper limit
+   * prevents a burst of chunks after the event loop has stalled. The lower limit keeps one
+   * unusually slow send from delaying later chunks for long.
    */
   static final long MAX_CREDIT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 

@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a byte range of a log segment in chunks. For TLS connections each chunk is read into
- * memory, so that only one chunk of a large response is buffered at a time. For consumers that read
- * old data from disk, the chunks are spread over time, so that other connections are served in
- * between. Both can apply at once. Owned by the connection's event loop.
+ * Sends a byte range of a log segment in chunks. Owned by the connection's event loop.
+ *
+ * <p>Chunks serve two purposes, which can apply together. On a TLS connection, the data must be
+ * read into memory, and only one chunk is buffered at a time. For a consumer that reads old data
+ * from disk, the chunks are spread over time, so that other connections are served in between.
  */
 final class ChunkedLogSliceStream implements RecordsPayload, RecordsStream, Streamable {
   private static final Logger log = LoggerFactory.getLogger(ChunkedLogSliceStream.class);

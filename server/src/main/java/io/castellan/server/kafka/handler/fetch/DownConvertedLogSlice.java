@@ -16,19 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A log slice that is down-converted to an older message format while it is sent, a few batches at
- * a time, on an executor that may block on disk.
+ * A log slice that is down-converted to an older message format while it is sent. It is converted
+ * in chunks of a few batches, on an executor that may block on disk. Chunks are produced one at a
+ * time, though not always by the same thread.
  *
- * <p>A small slice is converted as a single chunk of known size and is not streamed. Otherwise the
- * response declares its size up front: the slice's size or the first chunk's size, whichever is
- * larger. Converted batches that would exceed that size are left for the next request, and any
- * shortfall is padded with an entry whose length field exceeds the remaining bytes.
+ * <p>A small slice is converted as a single chunk, whose size is known. For a larger slice, the
+ * response must declare a size before the conversion ends. It declares the larger of the slice's
+ * size and the first chunk's size. Converted batches that do not fit are left for the next request.
+ * Unused space is padded with an incomplete message.
  *
- * <p>Any number of these may be queued for clients that do not read. No read or decompression
- * buffer is therefore kept between chunks, and the first chunk is kept only within a process-wide
- * budget; otherwise it is converted again when it is sent.
- *
- * <p>Chunks are produced one at a time, though not always by the same thread.
+ * <p>Many such responses may be queued for clients that are not reading, so each must use little
+ * memory. No read or decompression buffer is kept between chunks. The first chunk is kept only if a
+ * process-wide memory limit allows it, and is otherwise converted again when it is sent.
  */
 public final class DownConvertedLogSlice implements RecordsPayload, RecordsStream {
   private static final Logger log = LoggerFactory.getLogger(DownConvertedLogSlice.class);
@@ -138,8 +137,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   }
 
   /**
-   * Returns true if the log slice has another batch after the first down-converted chunk. If not,
-   * that chunk is the partition's whole response.
+   * Returns whether the reader has another batch to down-convert. If it has none, the first
+   * converted chunk already holds all records to send for the partition.
    */
   private static boolean hasMore(LogSliceBatchReader entries) {
     try {
@@ -201,9 +200,9 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   public Object transfer(int frameBytes) {
     ByteBuf first = firstChunk;
     if (first == null || first.readableBytes() < size || size > CHUNK_BYTES) {
-      // Send the records as a stream of chunks, unless they all fit in one small chunk that is
-      // already converted. The first chunk counts against the down-conversion memory limit for as
-      // long as the stream holds it.
+      // Stream the records in chunks, unless they all fit in one small chunk that is already
+      // converted. Until the stream hands over its first chunk, that chunk counts against the
+      // memory limit for down-conversion.
       return this;
     }
     clearFirstChunk();
@@ -242,8 +241,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
     try {
       if (!finished) {
         convert(new LogSliceBatchReader(slice, position), chunk, remaining);
-        // The response declares the size of its records before they are down-converted. Truncate
-        // the first converted message if it alone exceeds that size.
+        // The size of the records in the response was fixed before down-conversion. If the first
+        // converted message alone exceeds that size, truncate the message.
         chunk.writerIndex(Math.min(chunk.writerIndex(), remaining));
       }
       if (!chunk.isReadable()) {

@@ -102,12 +102,12 @@ public final class FetchContext {
   }
 
   /**
-   * Marks partitions on which the follower is caught up as idle ("parks" them). This and later
-   * requests of the fetch session skip them until {@link FetchRequestPartition#wake} is called or a
-   * timeout expires.
+   * Marks the given partitions as idle, because the follower is caught up on them. The fetch
+   * session then skips them, starting with this request, until {@link FetchRequestPartition#wake}
+   * is called or a timeout expires.
    *
-   * @return false if nothing was parked, because there is no session or a newer request has taken
-   *     it over
+   * @return false if nothing was marked, because there is no fetch session or a newer request is
+   *     using it
    */
   public boolean park(List<FetchRequestPartition> caughtUp) {
     FetchSession claimed = claim();

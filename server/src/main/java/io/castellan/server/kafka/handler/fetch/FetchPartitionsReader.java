@@ -28,13 +28,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to read all partitions of a fetch. It owns the slices that it read until {@link
- * #response} passes them on or {@link #discard} releases them. Owned by the request, which may hand
- * it from one thread to another.
+ * One attempt to read all partitions of a fetch. The attempt owns the log slices that it read until
+ * {@link #response} passes them on or {@link #discard} releases them. It belongs to one request and
+ * may move between threads.
  *
  * <p>The attempt starts on the event loop, which must not block on disk. The first read that might
- * block is deferred, and so is every later partition with records, because each partition's byte
- * budget depends on those before it. {@link #readDeferred} performs the deferred reads.
+ * block is therefore left for {@link #readDeferred}. All later partitions with records are deferred
+ * too, because the bytes that a partition may return depend on the partitions before it.
  */
 final class FetchPartitionsReader {
   /**
@@ -152,8 +152,8 @@ final class FetchPartitionsReader {
       return PartitionFetchResult.redirected(topic, target, partition.view(), preferredReplica);
     }
     boolean readsToLogEnd = isolation == FetchIsolation.LOG_END;
-    // Read the partition's count of appended bytes before taking the log snapshot. In the opposite
-    // order, DelayedFetchTrigger could miss an append that happens between the two steps.
+    // Read the partition's counter of appended bytes first, and take the log snapshot second.
+    // Otherwise a delayed fetch could miss an append that happens between the two steps.
     long bytesBefore = readsToLogEnd ? partition.appendedBytes() : partition.readableBytes();
     LogView view = partition.view();
     if (requested.lastFetchedEpoch() >= 0) {
@@ -355,15 +355,16 @@ final class FetchPartitionsReader {
   }
 
   /**
-   * Loads the results into the page cache. May block on disk, so it must not run on an event loop.
+   * Loads the fetched records into the page cache. May block on disk, so it must not run on an
+   * event loop.
    */
   void loadIntoPageCache(CatchUpFetchPayloadFactory backfill) {
     results.replaceAll(result -> result.loaded(backfill));
   }
 
   /**
-   * Returns whether some of the data was written recently, which means that the client is caught
-   * up.
+   * Returns whether the fetch read any recently appended records, which indicates that the client
+   * is caught up.
    */
   boolean readRecentData() {
     return readRecentData;
@@ -400,8 +401,8 @@ final class FetchPartitionsReader {
    */
   List<DelayedFetchTrigger.Watch> watches() {
     if (caughtUp.isEmpty()) {
-      // For a consumer's fetch this list is always empty, because caught-up partitions are tracked
-      // only for followers.
+      // Nothing needs filtering if no partition is caught up. This is always the case for a
+      // consumer's fetch, because only followers are tracked as caught up.
       return watches;
     }
     List<FollowerFetchProgressReporter.CaughtUpPartition> upToDate =

@@ -80,8 +80,9 @@ public final class FetchRequestPartition {
   }
 
   /**
-   * Returns the monotonic time of the fetch session's latest request, or of its last request before
-   * this partition was removed from the session.
+   * Returns the monotonic time of the latest request in this partition's fetch session. If the
+   * partition has been removed from the session, returns the time of the last request before the
+   * removal.
    */
   public long lastFetchMs() {
     FetchSessionChangedPartitionQueue sessionWakeups = wakeups;

@@ -17,10 +17,14 @@ import org.jspecify.annotations.Nullable;
  * max.incremental.fetch.session.cache.slots}. Thread-safe.
  *
  * <p>When the cache is full, the least recently used session is evicted if it has been idle for
- * over two minutes. Otherwise a new session can replace the lowest-priority evictable session, if
- * the new one has a higher priority. Follower sessions rank above consumer sessions, and within
- * each kind a session with more partitions ranks higher. A session becomes evictable two minutes
- * after its creation, but a new follower session can evict a consumer session of any age.
+ * over two minutes. Otherwise a new session can replace the evictable session with the lowest
+ * priority, but only if the new session's priority is higher.
+ *
+ * <p>Follower sessions have priority over consumer sessions. Among sessions of one kind, those with
+ * more partitions have priority.
+ *
+ * <p>A session becomes evictable two minutes after its creation. As an exception, a new follower
+ * session can evict a consumer session of any age.
  */
 public final class FetchSessionCache {
   /** The session id that means no session. */
@@ -32,7 +36,7 @@ public final class FetchSessionCache {
   /** The epoch of a full fetch request that does not want a session. */
   static final int FINAL_EPOCH = -1;
 
-  /** A fetch session may be evicted once it has existed, or has been idle, for this long. */
+  /** The minimum age or idle time after which a fetch session may be evicted from the cache. */
   static final long MIN_EVICTION_AGE_MS = 120_000;
 
   /** Limit on the total partitions in all sessions. Each costs about 250 bytes of heap. */

@@ -82,11 +82,11 @@ final class FollowerFetchProgressReporter {
   }
 
   /**
-   * A partition for which both the follower's fetch offset and the high watermark have reached the
-   * log end offset, so no producer is waiting for this follower.
+   * A partition on which the follower is caught up: its fetch offset and the high watermark both
+   * equal the log end offset. No producer is waiting for this follower.
    *
-   * @param watch wakes a delayed fetch when new records arrive; used if the fetch session cannot
-   *     skip the partition as idle
+   * @param watch wakes a delayed fetch when new records arrive; used only if the fetch session
+   *     cannot mark the partition as idle and skip it
    */
   record CaughtUpPartition(
       FetchRequestPartition target,

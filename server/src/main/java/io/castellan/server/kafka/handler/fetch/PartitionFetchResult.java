@@ -56,8 +56,8 @@ record PartitionFetchResult(
   private static final int NO_PREFERRED_REPLICA = -1;
 
   /**
-   * The errors that a fetched partition gets before its log is read, because it is unknown or the
-   * client is not authorized.
+   * The errors that a fetch reports without reading the partition's log: the topic or partition is
+   * unknown, or the client is not authorized.
    */
   private static final Set<ErrorCode> PRE_READ_ERRORS =
       Set.of(

@@ -67,11 +67,11 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   /**
-   * An Apache Kafka leader that gets UNKNOWN_TOPIC_OR_PARTITION does not retry within its leader
-   * epoch.
+   * The controller must not return UNKNOWN_TOPIC_OR_PARTITION here. An Apache Kafka leader that
+   * gets this error does not retry AlterPartition until the leader epoch changes.
    */
   @Test
-  void alterPartitionGetsNotControllerUntilNewTopicIdIsStored() {
+  void alterPartitionFailsWithNotControllerErrorUntilTopicIdIsStored() {
     controller.start(
         brokers(1, 2),
         List.of(
@@ -137,8 +137,8 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   /**
-   * Without a new leader epoch, an Apache Kafka leader older than 3.3 would not change its ISR
-   * again after a rejection.
+   * After the controller rejects its ISR change, a partition leader running Apache Kafka older than
+   * 3.3 proposes no more ISR changes until the leader epoch is bumped.
    */
   @Test
   void bumpsLeaderEpochWhenRejectingIsrChangeFromOlderApacheKafkaLeader() {
@@ -320,8 +320,8 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   /**
-   * If the oversized reassignment stayed pending, every ISR change of the partition would wait
-   * forever for the assignment write.
+   * A reassignment is too large for the topic znode. If it stayed pending, every ISR change of the
+   * partition would wait forever for that znode to be written.
    */
   @Test
   void dropsReassignmentThatExceedsZnodeSizeLimit() {
@@ -349,7 +349,7 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   @Test
-  void removesOversizedReassignmentFromReassignmentZnode() {
+  void removesReassignmentRequestIfTopicZnodeWouldBecomeTooLarge() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     controller.onReassignmentZnode(Map.of(T0, List.of(2)));
     lastOutput = controller.onTopicZnodeTooLarge("t");
@@ -359,7 +359,7 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   @Test
-  void rejectsCancellationThatWouldDeleteAllIsrMembers() {
+  void rejectsChangeToOngoingReassignmentThatWouldDeleteEveryIsrMember() {
     Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3, 2), List.of(1));
     TopicAssignmentAndPartitionStates.VersionedState state =
         new TopicAssignmentAndPartitionStates.VersionedState(state(3, 5, 3), 12);
@@ -402,7 +402,7 @@ final class ControllerIsrAndReassignmentTest {
    * makes this broker the only ISR member.
    */
   @Test
-  void keepsOldReplicasUntilFailedTargetBrokerReturns() {
+  void reassignmentKeepsOldReplicasWhileItsTargetBrokerIsDown() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(2));
     controller.onTopicWritten("t", 1);
@@ -470,7 +470,7 @@ final class ControllerIsrAndReassignmentTest {
    * controller is still writing a new replica assignment.
    */
   @Test
-  void cancelledReassignmentKeepsAddedReplicaThatConcurrentlyBecameOnlyIsrMember() {
+  void cancellingReassignmentKeepsNewReplicaIfIsrConcurrentlyShrankToIt() {
     start(brokers(1, 2, 4), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);
@@ -545,7 +545,10 @@ final class ControllerIsrAndReassignmentTest {
         List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
   }
 
-  /** A leader that was not notified of the reassignment ignores the added replicas. */
+  /**
+   * The previous controller may have failed before it notified the partition leader of the
+   * reassignment. Until the leader is notified, it ignores the added replicas.
+   */
   @Test
   void bumpsLeaderEpochForOngoingReassignmentAfterFailover() {
     Assignment reassigning = new Assignment(List.of(2, 1), List.of(2), List.of(1));

@@ -66,7 +66,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void reportsBrokerThatBlocksLeaderElectionOrDeletion() {
+  void stalledElectionAndTopicDeletionAreReportedWithTheOfflineBroker() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     assertEquals(
         List.of(
@@ -84,7 +84,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void reportsBrokerThatBlocksReassignment() {
+  void stalledReassignmentIsReportedWithTheOfflineBroker() {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 12)));
     applyToImage(controller.onReassignment(T0, List.of(2)));
     applyToImage(controller.onTopicWritten("t", 1));
@@ -163,7 +163,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void brokerFailureWritesLeaderElectionsBeforeIsrShrinksOfOtherPartitions() {
+  void afterBrokerFailurePartitionsNeedingNewLeaderAreWrittenToZooKeeperFirst() {
     TopicAssignmentAndPartitionStates topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
     Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new TreeMap<>();

@@ -77,8 +77,8 @@ final class KafkaClusterSimulationInvariants {
   }
 
   /**
-   * Clears the committed records that the simulation checks against. Called after every replica has
-   * lost data, because committed offsets may then be truncated and reused.
+   * Forgets which records were committed, so that later checks no longer expect them. Called after
+   * every replica has lost data, because new records may then reuse the offsets of committed ones.
    */
   void forgetRecords() {
     recordsLost = true;

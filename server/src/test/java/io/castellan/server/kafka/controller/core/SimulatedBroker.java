@@ -374,8 +374,8 @@ final class SimulatedBroker {
       return lastSequencedIndex;
     }
     if (record > last + 1 || record < last) {
-      // The sequence is out of order, for example because this broker is a deposed leader that
-      // lacks the later records.
+      // Reject the record, because its sequence number is out of order. This can happen if this
+      // broker is a former leader that lacks the producer's recent records.
       return -1;
     }
     append(partition, replica, record);

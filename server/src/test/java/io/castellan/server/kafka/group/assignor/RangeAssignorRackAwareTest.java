@@ -137,7 +137,10 @@ class RangeAssignorRackAwareTest {
         .toList();
   }
 
-  /** Returns two topics with the same rack placement. */
+  /**
+   * Returns metadata for two topics whose replicas are in the same racks. Each argument lists the
+   * racks of one partition, one letter per rack.
+   */
   private static SubscribedTopicMetadata topics(String... partitions) {
     List<Set<String>> racks = new ArrayList<>();
     for (String letters : partitions) {

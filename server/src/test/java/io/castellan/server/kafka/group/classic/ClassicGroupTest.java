@@ -217,7 +217,8 @@ class ClassicGroupTest {
   void expiresIdleMembersButNotMembersAwaitingJoin() {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
-    // The group leader's session expires, which completes the new member's join.
+    // Let the group leader's session expire. The rebalance then stops waiting for the leader, and
+    // the new member's JoinGroup completes.
     advanceTime(101);
     assertEquals(ErrorCode.NONE, second.get().error());
     assertEquals(
@@ -393,7 +394,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void newMembersReplaceMembersThatHaveNotRejoinedWhenGroupIsFull() {
+  void duringRebalanceNewMembersCanFillGroupBeforeOldMemberRejoins() {
     ClassicJoinGroupResult first = stableLeader();
     List<ResponseHolder<ClassicJoinGroupResult>> newcomers = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
@@ -458,7 +459,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void failedLogWriteForStaticMemberRejoinDoesNotBlockNewMembersJoin() {
+  void newMemberStillJoinsWhenStoringRejoinedStaticMemberFails() {
     ClassicJoinGroupResult first = join(request("", "i1", "range")).get();
     syncStatic(first, "i1", Map.of());
     holdStores = true;

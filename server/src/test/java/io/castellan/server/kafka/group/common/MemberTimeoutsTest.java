@@ -29,7 +29,7 @@ class MemberTimeoutsTest {
   }
 
   @Test
-  void lateHeartbeatRestartsExpiredRebalanceTimeout() {
+  void memberGetsNewRebalanceTimeoutIfItHeartbeatsAfterTheOldOneExpired() {
     join("m", 10_000);
     timeouts.onReconciled("m", STABLE, REVOKING, 100);
     assertEquals(List.of("m"), timeouts.pollExpired(100));

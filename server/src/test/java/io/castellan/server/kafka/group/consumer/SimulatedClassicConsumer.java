@@ -300,7 +300,7 @@ final class SimulatedClassicConsumer implements SimulatedGroupConsumer {
       id = "";
     }
     if (error == ErrorCode.UNKNOWN_MEMBER_ID || error == ErrorCode.ILLEGAL_GENERATION) {
-      // The group has rebalanced without this member.
+      // The group has rebalanced without this member, so the member has lost its partitions.
       ownedPartitions.clear();
       generation = -1;
     }

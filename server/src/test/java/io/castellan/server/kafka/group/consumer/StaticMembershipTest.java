@@ -36,7 +36,7 @@ class StaticMembershipTest {
   }
 
   @Test
-  void staticMemberLeaveTakesEffectWhenBatchedWithItsEarlierHeartbeat() {
+  void staticMemberCanLeaveWhileItsPreviousHeartbeatIsStillQueued() {
     int epoch = fixture.join("m", "i").epoch();
     // This join keeps a log write in flight, so that the next two requests are processed in one
     // batch.

@@ -171,7 +171,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void memberThatJoinsAndLeavesInOneLogWriteLeavesNoAssignmentRecord() {
+  void memberLeavingBeforeItsJoinIsWrittenHasNoAssignmentAfterReplay() {
     heartbeat("a", 0);
     heartbeat("b", 0);
     heartbeat("b", -1);
@@ -236,7 +236,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void groupDeletionWritesTombstonesForJoinWhoseLogWriteTimedOut() {
+  void deletingGroupAlsoTombstonesRecordsOfTimedOutMemberJoin() {
     heartbeat("a", 0);
     Set<Bytes> keys = keys(appends.element().records());
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);

@@ -96,8 +96,8 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
   }
 
   /**
-   * Simulates a group coordinator failover by randomly delaying the initialization requests that
-   * the old coordinator has in flight.
+   * Called on a group coordinator failover. Delays a random subset of the old coordinator's
+   * in-flight requests to initialize share partition state.
    */
   void onFailOver() {
     for (Runnable request : List.copyOf(inFlight)) {

@@ -135,7 +135,7 @@ class StreamsGroupTest {
   // ---- tests ----
 
   @Test
-  void staticMemberLeaveTakesEffectWhenBatchedWithItsEarlierHeartbeat() {
+  void staticMemberCanLeaveWhileItsPreviousHeartbeatIsStillQueued() {
     int epoch = send(join("a", "i", 0)).memberEpoch();
     // This join keeps a log write in flight, so the next two requests are batched together.
     simulator.send(join("b", null, 0), outcome -> {});
@@ -275,7 +275,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void assignsTasksWhenPreviousCoordinatorClockWasAhead() {
+  void assignsTasksAfterFailoverToCoordinatorWhoseClockIsBehind() {
     simulator.options =
         new StreamsGroupOptions(45_000, 5_000, 100, 60_000, 10_000, 0, 1_000, 0, List.of());
     simulator.setTopic("by-word", 2);
@@ -405,7 +405,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void groupDeletionWritesTombstonesForJoinWhoseLogWriteTimedOut() {
+  void deletingGroupAlsoTombstonesRecordsOfTimedOutMemberJoin() {
     simulator.send(join("a", null, 0), response -> {});
     simulator.timeOutNextAppend();
 

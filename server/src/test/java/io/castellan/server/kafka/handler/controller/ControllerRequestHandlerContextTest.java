@@ -37,7 +37,8 @@ final class ControllerRequestHandlerContextTest {
       harness.table.register(StopReplica.Request.class, new StopReplicaHandler(controlPlane));
       harness.table.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controlPlane));
       long epoch = fixture.lifecycle().controllerClient().brokerEpoch();
-      // This broker was elected controller with epoch 1.
+      // The broker under test is itself the controller, with controller epoch 1, so epoch 0 is
+      // stale.
       assertAllReturn(ErrorCode.STALE_CONTROLLER_EPOCH, 0, epoch);
       assertAllReturn(ErrorCode.STALE_BROKER_EPOCH, 5, epoch - 1);
       assertAllReturn(ErrorCode.NONE, 5, epoch);
