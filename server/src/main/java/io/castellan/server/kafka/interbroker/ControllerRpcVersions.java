@@ -36,9 +36,9 @@ public record ControllerRpcVersions(
   }
 
   /**
-   * Returns how many of the given Kafka releases are at or below the inter-broker protocol version.
-   * Each given release added one version of an API, so the caller can derive the API version from
-   * the count.
+   * Counts the Kafka releases in {@code thresholds} that are not newer than the inter-broker
+   * protocol version. Callers pass the releases that raised an API's version by one, and derive the
+   * API version from the count.
    */
   private static int countReached(InterBrokerVersion version, String... thresholds) {
     int reached = 0;

@@ -77,9 +77,9 @@ public final class InterBrokerClient implements AutoCloseable {
   }
 
   /**
-   * Sets a listener that runs on the event loop whenever a connection closes, unless the client
-   * itself was closed. It also runs when the client closes a connection whose SASL session is about
-   * to expire, because the other broker could restart unnoticed before the client reconnects.
+   * Sets a listener that runs on the event loop whenever the connection closes, except after {@link
+   * #close}. This includes a planned reconnect before SASL session expiry, since the other broker
+   * may restart between the two connections.
    */
   public void setDisconnectListener(Runnable listener) {
     loop.execute(() -> disconnectListener = listener);
@@ -118,8 +118,8 @@ public final class InterBrokerClient implements AutoCloseable {
 
   private void connect() {
     if (connecting || connection != null) {
-      // Do not open a second connection. Even a connection that is being replaced must close first,
-      // so that requests stay in order.
+      // A connection already exists or is being opened. Keep at most one at a time, even while
+      // replacing it, so that requests stay in order.
       return;
     }
     connecting = true;

@@ -49,8 +49,9 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
   }
 
   /**
-   * Returns the cached value that wraps a broker's client, creating both on first use. Returns null
-   * if the broker is null or lacks the inter-broker listener.
+   * Returns the caller-defined wrapper around the client for a broker. The client and the wrapper
+   * are created on first use. Returns null if the broker is null or lacks the inter-broker
+   * listener.
    */
   public @Nullable T forBroker(@Nullable BrokerImage broker) {
     BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);
@@ -65,7 +66,8 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
   }
 
   /**
-   * Returns an entry for the endpoint, closing the previous client if the broker's address changed.
+   * Returns the cached client entry if the broker's address is unchanged. Otherwise closes the old
+   * client, if any, and creates a new one.
    */
   private CacheEntry<T> replaceIfMoved(@Nullable CacheEntry<T> previous, BrokerEndpoint endpoint) {
     if (previous != null) {

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * The result of validating the batches that a follower fetched: CRCs must match, and offsets must
  * ascend from the log end offset.
  *
- * <p>If DeleteRecords moved the leader's log start offset into the middle of a batch, an empty
- * replica receives that whole batch first. Only such a batch may start below the log end offset.
- * The replica's log then starts at that batch until its log start offset catches up with the
+ * <p>There is one exception: the first batch of an empty replica may start below its log end
+ * offset. This happens if DeleteRecords moved the leader's log start offset into the middle of that
+ * batch. The replica stores the whole batch, and later advances its log start offset to the
  * leader's.
  *
  * @param error the validation error, or null if the batches are valid

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Linux assigns an id to each boot. A file in each log directory holds the current boot id until
  * the broker shuts down cleanly. On systems without a boot id, each process generates its own, so
- * every unclean shutdown counts as a power loss. Other causes of possible data loss are recorded as
- * a marker text in place of the id.
+ * every unclean shutdown counts as a power loss. If data may have been lost for another reason,
+ * such as a disk failure, the file holds a fixed text instead of a boot id.
  */
 public final class HostCrashDetector {
   private static final Logger log = LoggerFactory.getLogger(HostCrashDetector.class);
@@ -64,9 +64,9 @@ public final class HostCrashDetector {
   /**
    * Records the host's current boot id in a log directory.
    *
-   * @param unopenedLogs the partition directories that have not been recovered yet. Each keeps a
-   *     copy of the previous boot id until {@link #delete} removes it, so that a later startup
-   *     still detects the reboot.
+   * @param unopenedLogs the partition directories that have not been recovered yet. The previous
+   *     boot id is copied into each of them, so that a later startup still detects the reboot for
+   *     that partition. {@link #delete} removes the copy.
    * @return false if the file could not be written
    */
   public static boolean write(Path directory, Collection<Path> unopenedLogs) {

@@ -19,7 +19,10 @@ final class JitteredSegmentRollTime {
     recompute(config);
   }
 
-  /** Picks a new jitter, after a roll or a config change. */
+  /**
+   * Recomputes the age at which the active segment rolls, with a new random {@code
+   * segment.jitter.ms} offset. Called after a roll or a config change.
+   */
   void recompute(TopicConfig config) {
     long jitter = Math.min(config.segmentJitterMs(), config.segmentMs());
     maxAgeMs = rollMs(config) - (jitter == 0 ? 0 : random.nextLong(jitter));

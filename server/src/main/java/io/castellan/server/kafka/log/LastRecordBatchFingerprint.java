@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the last batch of a closed log, or the last batch before some offset. A torn write at
- * the end is ignored, as in recovery.
+ * A fingerprint (end offset, size and CRC) of the last batch in a closed log, or of the last batch
+ * before a given offset. As in recovery, a partly written batch at the end is ignored.
  *
  * @param endOffset the offset after the batch, or the log's base offset if it has no batches
  * @param bytes the size of the batch, or 0 if there is none

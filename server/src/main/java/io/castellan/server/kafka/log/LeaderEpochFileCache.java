@@ -63,9 +63,9 @@ public final class LeaderEpochFileCache {
   }
 
   /**
-   * Rebuilds the epoch entries from the batch headers. The scan of a segment stops when it reaches
-   * the epoch with which the next segment starts, because no further epoch can begin in that
-   * segment.
+   * Rebuilds the leader epoch entries from the batch headers. The rest of a segment is skipped once
+   * a batch has the same epoch as the next segment's first batch, because no other epoch can start
+   * in between.
    */
   void rebuild(List<LogSegment> segments) {
     clear();

@@ -121,13 +121,13 @@ final class LogSegments {
   }
 
   /**
-   * Swaps a compacted segment in for its sources with three renames: {@code .cleaned} to {@code
-   * .swap}, the sources to {@code .deleted}, and {@code .swap} to the final name. A crash before
-   * the first rename keeps the sources; after it, {@link TempSegmentFileCleaner} completes the
-   * swap.
+   * Replaces the source segments of a compaction with the compacted segment, in three steps. First,
+   * the compacted segment is renamed from {@code .cleaned} to {@code .swap}. Second, the source
+   * segments are renamed to {@code .deleted}. Third, the {@code .swap} suffix is removed. After a
+   * crash, {@link TempSegmentFileCleaner} completes the swap if the first step was done.
    *
-   * @return false, with nothing changed, unless the sources are still consecutive closed segments
-   *     of this list
+   * @return false, with nothing changed, if the source segments are no longer consecutive closed
+   *     segments of this log
    */
   boolean replace(LogSegment cleaned, List<LogSegment> sources) {
     int from = Arrays.asList(segments).indexOf(sources.get(0));

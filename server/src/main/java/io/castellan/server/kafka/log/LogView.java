@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogView {
   /**
-   * The maximum size of recently appended data that a read scans batch by batch instead of using
-   * the offset index. The index may have no entry for these batches, and may not be in the page
+   * A read near the end of the log scans up to this many bytes of recent batches instead of using
+   * the offset index. The index may have no entry for those batches yet, and may not be in the page
    * cache.
    */
   private static final int MAX_LINEAR_SCAN_BYTES = 8192;
@@ -282,8 +282,8 @@ public final class LogView {
   }
 
   /**
-   * Returns true if the offset is in the last append, whose position is known. This is the fast
-   * path for caught-up readers.
+   * Returns true if the offset is part of the most recent append. Caught-up consumers then need no
+   * index lookup, because the file position of that append is known.
    */
   private boolean isInLastAppend(int index, long offset) {
     return index == segments.length - 1
@@ -305,8 +305,8 @@ public final class LogView {
     }
     int position = from;
     int firstBatchBytes = 0;
-    // Finding the first batch and its size can be skipped when the read returns exactly the most
-    // recent append.
+    // Search for the first batch, unless the read starts at the most recent append and that append
+    // fits in maxBytes. In that case its position is already known.
     if (!isInLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
       SegmentBatchHeaderCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
@@ -400,9 +400,10 @@ public final class LogView {
   }
 
   /**
-   * Handles a segment file that is missing during an offset lookup. Returns null if the log has
-   * been closed. Otherwise the file was deleted externally, so this method requests a repair and
-   * rethrows, instead of claiming that no record matches.
+   * Handles a segment file that is missing during a lookup of an offset by timestamp. Returns null
+   * if the log has been closed. Otherwise the file was deleted externally, so this method requests
+   * a log repair and rethrows the exception. Returning null would wrongly report that no record
+   * matches.
    */
   private @Nullable TimestampAndOffset handleMissingSegment(SegmentFileMissingException e) {
     LogSegment active = segments[segments.length - 1];
@@ -469,14 +470,14 @@ public final class LogView {
   }
 
   /**
-   * Returns segment base offsets for ListOffsets v0, in descending order, starting with the newest
-   * segment last modified at or before the timestamp. The log end offset counts as one more
-   * segment, modified now.
+   * Returns segment base offsets for ListOffsets v0, newest first. Segments modified after the
+   * timestamp are omitted. The log end offset is treated as the base offset of an extra segment
+   * that was modified just now.
    *
    * @param timestamp the time in ms; -1 for latest, -2 for earliest
    * @param maxCount the maximum number of offsets
-   * @param isolation the caller's isolation level; offsets beyond its limit are replaced by that
-   *     limit
+   * @param isolation the caller's isolation level; returned offsets are capped at the highest
+   *     offset that it may read
    */
   public List<Long> segmentOffsetsBefore(
       long timestamp, int maxCount, FetchIsolation isolation, long nowMs) {

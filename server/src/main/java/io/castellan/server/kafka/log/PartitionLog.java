@@ -74,7 +74,10 @@ public final class PartitionLog {
   private PartitionLogEventListener owner = PartitionLogEventListener.NONE;
   private boolean staged;
 
-  /** Whether indexes and producer state still describe records that a truncation has removed. */
+  /**
+   * True if the log file has been truncated but the indexes and producer state have not been
+   * updated to match yet.
+   */
   private boolean truncationPending;
 
   /**
@@ -369,8 +372,8 @@ public final class PartitionLog {
     if (staged) {
       commitStaged();
     }
-    // Check whether an fsync is due even if no appends are queued, because a segment roll may
-    // already have written them.
+    // Apply flush.messages and flush.ms even if this call wrote nothing. A segment roll may have
+    // written the queued appends earlier.
     if (flusher.isFlushDue(config, nowMs)) {
       flush();
     }

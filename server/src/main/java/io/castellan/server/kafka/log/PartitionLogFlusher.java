@@ -25,9 +25,10 @@ final class PartitionLogFlusher {
   private static final Logger log = LoggerFactory.getLogger(PartitionLogFlusher.class);
 
   /**
-   * For every this many producers in a log, the interval between saves of the crash recovery
-   * checkpoint grows by its base size. The checkpoint contains the state of all producers. The
-   * longer interval keeps its size at about 1% of the data appended between saves.
+   * The crash recovery checkpoint holds the state of all producers, so a log with many producers
+   * writes it less often. Each time the producer count grows by this number, the interval in bytes
+   * between writes grows by the base interval. This keeps the checkpoint at about 1% of the data
+   * appended in between.
    */
   private static final int PRODUCERS_PER_MARK_INTERVAL = 300;
 
@@ -76,9 +77,9 @@ final class PartitionLogFlusher {
   }
 
   /**
-   * Finishes the active segment before a roll, which includes trimming its preallocated space. If
-   * all its records are already fsynced, the trim is fsynced too. Recovery does not scan such a
-   * segment, so it would not notice if a power loss undid the trim.
+   * Finalizes the active segment before a roll and truncates its unused preallocated space. If the
+   * segment is already fully flushed, this also fsyncs the truncation. Otherwise a power loss could
+   * restore the trailing zeros in a segment that recovery never scans.
    */
   void seal(LogSegment active, long endOffset, TopicConfig config) {
     active.seal();
@@ -105,9 +106,10 @@ final class PartitionLogFlusher {
   }
 
   /**
-   * Saves the log end offset as the starting point for crash recovery if the active segment has
-   * grown by more than {@code intervalBytes} since the last save, and returns true if it did.
-   * Nothing is fsynced. A failure is harmless because the previous starting point remains valid.
+   * Checkpoints the log end offset, so that crash recovery can start scanning there. Does so only
+   * if the active segment has grown by more than {@code intervalBytes} since the last checkpoint,
+   * and returns whether it did. Nothing is fsynced. A failed write is harmless, because the
+   * previous checkpoint remains valid.
    */
   boolean maybeWriteRecoveryMark(
       LogSegment active, long endOffset, ProducerStateManager producers, int intervalBytes) {
@@ -117,8 +119,8 @@ final class PartitionLogFlusher {
       return false;
     }
     markedSegment = active.baseOffset();
-    // Record the segment position of this attempt even if saving the crash recovery starting point
-    // fails. The next attempt then waits until another intervalBytes have been appended.
+    // Update the position before writing the checkpoint file, so that a failed write is not retried
+    // until another intervalBytes have been appended.
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();
@@ -153,8 +155,8 @@ final class PartitionLogFlusher {
     unflushedSnapshots.clear();
     if (!directorySynced) {
       fsyncDirectory(directory);
-      // If the log has no segment files yet, have the next flush fsync the directory again, because
-      // the first append creates those files.
+      // An empty log has no segment files until its first append. In that case the next flush must
+      // fsync the directory again.
       directorySynced = segments[activeIndex].hasFiles();
     }
     epochs.writeIfDirty();

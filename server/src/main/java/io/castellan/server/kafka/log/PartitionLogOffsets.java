@@ -49,8 +49,8 @@ final class PartitionLogOffsets {
   }
 
   /**
-   * Records a truncation, so that concurrent readers can detect that data they located beyond the
-   * new log end offset is gone.
+   * Lowers the log end offset and increments the truncation count. Concurrent readers compare that
+   * count to detect that the records they are reading may be gone.
    */
   void truncateTo(long offset) {
     truncationCount++;

@@ -64,9 +64,9 @@ public final class PartitionLogRecovery {
     public static final CheckpointState NONE = new CheckpointState(false, false, -1, 0, -1, -1);
 
     /**
-     * The recovery input for a future log, the copy made during a move between log directories. A
-     * future log is never compacted, so recovery treats any gap between its segments as a power
-     * loss, and everything after the gap is copied again.
+     * The checkpoint values with which a future log is recovered. A future log is the copy made
+     * during a move between log directories. It is never compacted, so recovery attributes any gap
+     * between its segments to a power loss. The records after the gap are then copied again.
      */
     public static final CheckpointState FUTURE_LOG =
         new CheckpointState(false, true, -1, 0, -1, -1);
@@ -300,9 +300,8 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns true if the segment has a batch that ends at or after the given offset. Only a batch
-   * whose offsets continue from the previous batch without a gap counts, because a gap may mean a
-   * corrupt base offset.
+   * Returns true if the segment has a batch that ends at or after the given offset. A batch that
+   * follows an offset gap is ignored, because its base offset may be corrupt.
    */
   private boolean continuesPast(LogSegment segment, long offset) {
     SegmentBatchHeaderCursor cursor =
@@ -419,10 +418,10 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Returns the file position in the active segment of the offset saved in {@code mark}, and
-   * truncates the indexes to that offset. Returns -1 if the indexes are corrupt or the saved offset
-   * is stale. It is stale if, for example, Apache Kafka has since truncated the log and appended
-   * records of a later epoch.
+   * Finds the checkpointed offset {@code mark.offset()} in the active segment, truncates the
+   * indexes to it, and returns its file position. Returns -1 if the indexes are corrupt or the
+   * checkpoint no longer matches the log. A mismatch occurs, for example, if Apache Kafka has since
+   * truncated the log and appended other records.
    */
   private int positionOf(ActiveSegmentRecoveryCheckpoint mark, LogSegment active) {
     SegmentIndexes indexes = active.indexes();
@@ -430,8 +429,9 @@ public final class PartitionLogRecovery {
         || !active.hasFiles()
         || !indexes.load(active.sizeInBytes())
         || txnIndexes.isIndexLost(active)
-        // Treat an index entry as corrupt if its offset is implausibly high. The upper bound is
-        // generous: the offset at which recovery resumes, plus the segment's size in bytes.
+        // Treat the index as corrupt if an entry has an implausibly high offset. Every record takes
+        // at least one byte, so the checkpointed offset plus the segment's size in bytes is a safe
+        // limit.
         || !indexes.allEntriesBelow(mark.offset() + active.sizeInBytes())
         || (indexes.offsets().count() > 0 && active.lacksTimestamps())) {
       return -1;
@@ -468,8 +468,8 @@ public final class PartitionLogRecovery {
    * @return the offset after the last batch
    */
   private long recoverSegments(int firstIndex, int endIndex) {
-    // Rebuild the producer state up to the first segment to scan. It is needed to find where the
-    // transaction of each abort marker started.
+    // Rebuild the producer state as of the start of the first segment to be scanned. When the scan
+    // meets an abort marker, this state gives the first offset of the aborted transaction.
     ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
     LogSegment[] all = segments.toArray(new LogSegment[0]);
     new ProducerStateRebuilder(directory, all).rebuild(replayed, 0, all[firstIndex].baseOffset());
@@ -561,9 +561,9 @@ public final class PartitionLogRecovery {
 
   /**
    * Returns true if a power loss removed whole batches from the end of a segment, leaving an offset
-   * gap before the next segment. A gap below the log start offset is ignored. A gap that compaction
-   * may have left is ignored too: Castellan compacts only below the recovery point, and Apache
-   * Kafka's gaps lie below the cleaner offset.
+   * gap before the next segment. Gaps below the log start offset are ignored. So are gaps below the
+   * recovery point or the cleaner offset, which compaction by Castellan or Apache Kafka may have
+   * left.
    */
   private boolean isMissingTailBatches(int index, long end) {
     return checkpoints.hostCrashed
@@ -597,11 +597,11 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Truncates a segment at its first invalid batch. If valid batches follow it and the damage does
-   * not look like a power loss, fails instead of discarding them.
+   * Truncates a segment at its first invalid batch. Throws instead if valid batches follow it and
+   * the damage does not look like a power loss.
    *
-   * @param badOffsets whether the batch has a valid CRC and only its offsets are invalid, in which
-   *     case zeros in it are not a sign of power loss
+   * @param badOffsets true if the batch has a valid CRC but invalid offsets; zeros in such a batch
+   *     do not indicate a power loss
    */
   private void truncateTail(
       int index, int validBytes, long end, @Nullable String corruption, boolean badOffsets) {

@@ -73,8 +73,8 @@ final class PartitionLogRepairer {
 
     LogSegment active = segments.active();
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {
-      // Roll before the missing segment is dropped, so that the new active segment's file name
-      // preserves the log end offset.
+      // The active segment's file has been deleted. Roll before dropping that segment, so that the
+      // new segment's file name preserves the log end offset.
       segments.add(endOffset, config, active.createdMs());
       publish.run();
     }

@@ -12,8 +12,8 @@ import org.slf4j.event.Level;
 
 /**
  * Logs per-partition messages without flooding the log when thousands of partitions report the same
- * event. After {@value #MAX_LINES} lines with one message in a window, further lines go to DEBUG
- * and are counted in a summary. Owned by one lane.
+ * event. Each message is logged at most {@value #MAX_LINES} times per time window. Further
+ * occurrences are logged at DEBUG and counted in a summary line. Owned by one lane.
  */
 public final class RateLimitedPartitionLogger {
   /** The length of a rate-limiting window. */

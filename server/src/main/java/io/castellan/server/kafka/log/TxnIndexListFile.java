@@ -31,7 +31,7 @@ final class TxnIndexListFile {
     this.listed = listed;
   }
 
-  /** Returns the manifest of a new log, which lists no segments as having a transaction index. */
+  /** Returns the empty list of transaction indexes with which a new log starts. */
   static TxnIndexListFile empty(Path directory) {
     return new TxnIndexListFile(directory.resolve(FILE), Set.of());
   }
@@ -51,7 +51,9 @@ final class TxnIndexListFile {
         && listed.contains(Long.toString(segment.baseOffset()));
   }
 
-  /** Rewrites the list of segments that have aborted transactions, if that list has changed. */
+  /**
+   * Updates the file that lists the segments with aborted transactions, if the list has changed.
+   */
   void update(LogSegment[] segments) {
     Set<String> current = new LinkedHashSet<>();
     for (LogSegment segment : segments) {

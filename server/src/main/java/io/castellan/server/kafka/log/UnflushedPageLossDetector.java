@@ -29,8 +29,8 @@ final class UnflushedPageLossDetector {
       return false;
     }
     int length = read(segment, position + Long.BYTES, Integer.BYTES).getInt();
-    // If the batch's length field is out of range, look for zeros only in the offset and length
-    // fields. Without zeros there, the corruption was not caused by a power loss.
+    // Search the batch for zero-filled pages, the sign of a power loss. If its length field is
+    // invalid, its end is unknown, so search only the pages that hold its offset and length fields.
     int until =
         position + RecordBatch.LOG_OVERHEAD + (length < 0 || length > remaining ? 0 : length);
     for (int from = position; from < until; ) {

@@ -164,8 +164,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   }
 
   /**
-   * Negotiates the AlterPartition version with ApiVersions, because the controller's support does
-   * not follow from the inter-broker protocol version.
+   * Sends ApiVersions to the controller to choose the AlterPartition version. The inter-broker
+   * protocol version does not determine which versions the controller supports.
    */
   private void negotiateVersion(InterBrokerClient client) {
     BrokerApiVersions.fetch(

@@ -92,8 +92,8 @@ public final class AuthorizerZkSession implements AutoCloseable {
     znodes.createChroot(
         error -> {
           if (error == KeeperError.OK) {
-            // If no chroot is configured, no request has reached ZooKeeper yet, so issue a read to
-            // confirm that the session works.
+            // Issue a read to confirm that the ZooKeeper session works. Without a chroot to create,
+            // this is the session's first request.
             znodes.exists(
                 AclChangeNotificationZnode.LITERAL_PARENT, false, read -> ready.complete(null));
           } else {

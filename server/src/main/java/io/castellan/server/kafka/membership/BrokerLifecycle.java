@@ -242,7 +242,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   }
 
   /**
-   * Starts publishing metadata changes, and schedules a startup failure in case no ZooKeeper
+   * Starts publishing metadata changes. Also sets a timer that fails the startup if no ZooKeeper
    * session is established within the connection timeout.
    */
   private void startOnLane() {

@@ -16,7 +16,10 @@ public final class BrokerZkSessionStats {
   private final LongAdder authFailures = new LongAdder();
   private volatile String state = "CONNECTING";
 
-  /** Returns a listener that counts events and forwards them. */
+  /**
+   * Wraps a ZooKeeper session listener so that each session event is counted before the listener
+   * receives it.
+   */
   ZkSessionEventListener wrap(ZkSessionEventListener listener) {
     return new ZkSessionEventListener() {
       @Override

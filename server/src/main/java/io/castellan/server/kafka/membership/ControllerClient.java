@@ -15,10 +15,10 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This broker's access to the controller: by a direct call while the broker is the controller, and
- * over the network otherwise. Also holds the broker epoch and the controller epoch that fence
- * requests in both directions. Public methods may be called from any thread, the others only on the
- * controller lane.
+ * Sends this broker's requests to the controller: by a direct call if this broker is the
+ * controller, and over the network otherwise. It also holds the broker epoch and the highest known
+ * controller epoch, which are used to reject stale requests. Public methods may be called from any
+ * thread, the others only on the controller lane.
  */
 public final class ControllerClient {
   private final BrokerMembershipConfig membershipConfig;
@@ -65,9 +65,10 @@ public final class ControllerClient {
   }
 
   /**
-   * Records the epoch of a controller request.
+   * Records the controller epoch of a request received from a controller.
    *
-   * @return the highest controller epoch that this broker has seen or held
+   * @return the highest controller epoch known to this broker, including any epoch in which it was
+   *     the controller itself
    */
   public int onControllerEpoch(int epoch) {
     ControllerLifecycle lifecycle = this.controllerLifecycle;
@@ -114,8 +115,8 @@ public final class ControllerClient {
   }
 
   /**
-   * Returns the active controller's driver, or null if this broker is not the controller. Must be
-   * called on the lane.
+   * Returns the runner of the controller's state machine, or null if this broker is not the
+   * controller. Must be called on the controller lane.
    */
   @Nullable ControllerStateMachineRunner driver() {
     lane.assertOwner();

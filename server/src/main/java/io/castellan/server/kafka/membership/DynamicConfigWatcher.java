@@ -211,11 +211,11 @@ final class DynamicConfigWatcher {
   }
 
   /**
-   * Loads all configs and removes the users whose znode is gone.
+   * Loads all configs from ZooKeeper, and removes the users whose znode is gone.
    *
-   * <p>A topic or broker whose config znode is missing keeps its cached config. Deleting all
-   * overrides leaves an empty znode, so a missing znode may mean that ZooKeeper lost data. Falling
-   * back to the default retention could then delete records.
+   * <p>A topic or broker whose config znode is missing keeps its cached config. Removing all
+   * overrides only empties that znode, so a missing one suggests that ZooKeeper lost data.
+   * Reverting to the default retention in that case could delete records.
    */
   private void readAll(Runnable done) {
     ClusterMetadataDelta delta = new ClusterMetadataDelta();
@@ -267,9 +267,9 @@ final class DynamicConfigWatcher {
   }
 
   /**
-   * Removes the credentials and quotas of users that have no znode. The removal is published
-   * immediately. If it waited for the end of the config reload, it could remove a user that had
-   * been recreated in the meantime.
+   * Removes the credentials and quotas of users that have no znode. The removal is applied to the
+   * metadata cache at once rather than at the end of the config reload. A delayed removal could hit
+   * a user that was recreated in the meantime.
    */
   private void removeUsersExcept(List<String> znodeNames) {
     Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());

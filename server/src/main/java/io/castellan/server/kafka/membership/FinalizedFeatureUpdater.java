@@ -39,10 +39,10 @@ public final class FinalizedFeatureUpdater {
   }
 
   /**
-   * Creates the feature admin.
+   * Creates the updater of the finalized features.
    *
-   * @param flushPublished makes pending metadata changes visible immediately, instead of when the
-   *     lane has run all its queued tasks
+   * @param flushPublished applies pending changes to the metadata cache immediately; normally they
+   *     are applied only after the lane has run all its queued tasks
    */
   FinalizedFeatureUpdater(
       RetryingZkClient znodes,

@@ -68,8 +68,9 @@ final class KafkaZnodeFormatSelector {
   }
 
   /**
-   * Returns the inter-broker protocol version to assume for a cluster whose {@code /feature} znode
-   * is in the old format or cannot be parsed. Otherwise returns null.
+   * Infers the inter-broker protocol version of an old cluster from its {@code /feature} znode. A
+   * znode that cannot be parsed also counts as old. Returns null if the znode does not indicate an
+   * old cluster.
    */
   private static @Nullable String detectOldVersion(byte @Nullable [] data) {
     try {

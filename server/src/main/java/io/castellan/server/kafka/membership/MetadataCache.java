@@ -16,7 +16,10 @@ import java.util.function.Predicate;
  * may be called from any thread, the others only on the controller lane.
  */
 public final class MetadataCache {
-  /** A timeout for {@link #awaitImage} of 17 years, which still fits a long in nanoseconds. */
+  /**
+   * An effectively infinite timeout for {@link #awaitImage}. It is 17 years, so that converting it
+   * to nanoseconds does not overflow.
+   */
   public static final long NO_TIMEOUT_MS = Long.MAX_VALUE >> 24;
 
   private final Lane lane;

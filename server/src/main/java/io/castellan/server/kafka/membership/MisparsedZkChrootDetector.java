@@ -39,9 +39,9 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
   private MisparsedZkChrootDetector() {}
 
   /**
-   * Returns the broker config with the ZooKeeper chroot under which the cluster is actually stored.
-   * Connects to ZooKeeper only if the chroot in {@code zookeeper.connect} has extra characters,
-   * such as a trailing comment.
+   * Returns the broker config, with its ZooKeeper chroot set to the path that actually holds the
+   * cluster's metadata. ZooKeeper is queried only if the chroot in {@code zookeeper.connect} is
+   * followed by stray text, such as {@code # comment}.
    *
    * @throws BrokerClusterJoinException if ZooKeeper does not respond within the connection timeout
    */
@@ -58,9 +58,9 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
           new MisparsedZkChrootDetector()
               .clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
-    // Use the chroot exactly as written in zookeeper.connect only if the cluster ID stored under it
-    // matches meta.properties. If the IDs differ, that chroot may hold only unused metadata, left
-    // by an earlier startup that failed on the mismatch.
+    // Keep the stray text in the chroot only if that ZooKeeper path holds a cluster ID that does
+    // not conflict with meta.properties. A different cluster ID may just be left over from an
+    // earlier failed startup.
     String stored = config.storedClusterId();
     if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
       return config;

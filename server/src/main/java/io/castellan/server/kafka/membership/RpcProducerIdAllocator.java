@@ -69,7 +69,7 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
         });
   }
 
-  /** One pending block allocation. Owned by the lane. */
+  /** One pending request to the controller for a block of producer IDs. Owned by the lane. */
   private final class Allocation implements InterBrokerCallback<AllocateProducerIds.Response> {
     private final InterBrokerClient client;
     private final Consumer<@Nullable ProducerIdBlock> callback;

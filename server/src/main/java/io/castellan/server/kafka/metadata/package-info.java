@@ -1,10 +1,11 @@
 /**
- * A broker's view of the cluster. It serves metadata from an immutable {@link
- * io.castellan.server.kafka.metadata.ClusterImage}, which a {@link
- * io.castellan.server.kafka.metadata.ClusterMetadataDelta} advances. Nothing here reads a clock,
- * file or socket.
+ * A broker's view of the cluster. Metadata is served from an immutable {@link
+ * io.castellan.server.kafka.metadata.ClusterImage}. Applying a {@link
+ * io.castellan.server.kafka.metadata.ClusterMetadataDelta} produces the next image. This package
+ * uses no clock, file or socket.
  *
- * <p>A topic enters the image, with all of its partitions, when one of them gets its first leader.
+ * <p>A topic is added to the image, with all of its partitions, as soon as any of its partitions
+ * has a leader.
  */
 @NullMarked
 package io.castellan.server.kafka.metadata;

@@ -28,10 +28,12 @@ public final class BrokerPrometheusMetrics {
   private final @Nullable ClientTelemetryManager telemetry;
 
   /**
-   * Creates the renderer.
+   * Creates the renderer of the Prometheus metrics.
    *
-   * @param lateTransactions the number of partitions with late transactions
-   * @param unreadableRecords the number of coordinator records that were skipped
+   * @param lateTransactions the number of partitions with a transaction that has been open for too
+   *     long
+   * @param unreadableRecords the number of records in the coordinators' logs that were skipped as
+   *     unreadable
    * @param telemetry null if client telemetry is disabled
    */
   public BrokerPrometheusMetrics(

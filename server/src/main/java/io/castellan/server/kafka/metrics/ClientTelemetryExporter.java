@@ -39,8 +39,8 @@ final class ClientTelemetryExporter {
               .putIfAbsent(labelText.toString(), value);
         });
     for (String name : counters.keySet()) {
-      // A Prometheus metric family has one type, but a gauge "x.total" and a counter "x" are both
-      // exported as "x_total", so the gauge is renamed.
+      // A client's gauge "x.total" and counter "x" would both be exported as "x_total". Prometheus
+      // allows only one type per metric name, so rename the gauge.
       Map<String, Double> clashing = gauges.remove(name);
       if (clashing != null) {
         clashing.forEach(

@@ -12,9 +12,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaFetcherApiVersionsTest {
   /**
-   * For inter.broker.protocol.version 0.11 and later, the expected request versions are those that
-   * Apache Kafka uses. Older values get the versions of 0.11, the first release whose followers
-   * store records unchanged.
+   * From inter.broker.protocol.version 0.11 on, followers must use the same request versions as
+   * Apache Kafka. Below 0.11 they use the request versions of 0.11, because older Fetch versions
+   * return down-converted records.
    */
   @ParameterizedTest
   @CsvSource({

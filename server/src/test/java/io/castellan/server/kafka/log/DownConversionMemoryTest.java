@@ -44,7 +44,8 @@ class DownConversionMemoryTest {
 
   @ParameterizedTest
   @CsvSource({"100", "500000", "900000", "2000000"})
-  void chunkDiscardedToSaveMemoryIsConvertedAgainToIdenticalBytes(int maxBytes) throws Exception {
+  void downConvertedChunkDroppedUnderMemoryPressureIsRecreatedWithIdenticalBytes(int maxBytes)
+      throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       for (String letter : List.of("a", "b", "c")) {
         test.appendValues(PartitionLogFixture.NOW, letter.repeat(400_000));

@@ -12,10 +12,11 @@ final class FuzzedBatchCrcFixer {
   private FuzzedBatchCrcFixer() {}
 
   /**
-   * Fixes the CRC of every entry up to the first one with an impossible length.
+   * Recomputes the CRC of each batch or legacy message in the buffer, stopping at the first one
+   * with an invalid length field.
    *
-   * @param fixLastLength whether to also fix that entry, by setting its length to the remaining
-   *     bytes
+   * @param fixLastLength whether to repair that last one too, by setting its length to the number
+   *     of remaining bytes
    */
   static void fixCrcs(ByteBuf entries, boolean fixLastLength) {
     int index = entries.readerIndex();

@@ -27,8 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the background CRC check of batches that crash recovery skipped. It detects unflushed pages
- * that a volume lost although the host did not reboot.
+ * Tests the background CRC check of batches that crash recovery skipped. The check detects
+ * unflushed data that was lost without a host reboot, for example because a volume was detached.
  */
 class LogBackgroundCrcCheckTest {
   private static final int BATCH_BYTES = 72;
@@ -115,7 +115,7 @@ class LogBackgroundCrcCheckTest {
   }
 
   @Test
-  void readsVersion0OfMidSegmentRecoveryPointFile() throws Exception {
+  void readsVersion0FormatOfActiveSegmentRecoveryCheckpointFile() throws Exception {
     Files.write(
         root.resolve(ActiveSegmentRecoveryCheckpoint.FILE),
         HexFormat.of()

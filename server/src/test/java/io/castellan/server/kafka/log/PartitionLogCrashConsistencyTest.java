@@ -202,9 +202,8 @@ class PartitionLogCrashConsistencyTest {
   }
 
   /**
-   * A log can be flushed while it is empty, when an empty partition moves between log directories.
-   * Its segment file is created only with the first record, so the directory must then be fsynced
-   * again.
+   * Moving an empty partition between log directories flushes a log that has no segment file yet.
+   * The first append creates that file, so the next flush must fsync the directory again.
    */
   @Test
   void firstSegmentFileSurvivesPowerLossWhenLogWasFirstFlushedWhileEmpty() throws Exception {

@@ -252,7 +252,7 @@ final class PartitionLogCrashWorkload {
     }
   }
 
-  /** Truncates the log as a follower does, but never into a transaction. */
+  /** Truncates the log as a follower does, but never removes transactional records or markers. */
   private void truncate() {
     if (!openTxns.isEmpty() || records.isEmpty() || random.nextInt(3) > 0) {
       return;
@@ -270,9 +270,8 @@ final class PartitionLogCrashWorkload {
   }
 
   /**
-   * Returns true if every producer still has a data record in the log. Truncation loses the
-   * sequence number of a producer that has none, and the log then rejects that producer's next
-   * batch, as in Apache Kafka.
+   * Returns true if every producer still has a data record in the log. If a producer has none, a
+   * truncation discards its sequence number and its next batch is rejected, as in Apache Kafka.
    */
   private boolean allProducersHaveRecords() {
     return sequences.keySet().stream()

@@ -152,7 +152,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void recentAppendsAreAssumedToBeInPageCacheAfterSegmentRoll() throws Exception {
+  void recentlyAppendedRecordsStillCountAsInPageCacheAfterSegmentRoll() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "16000000")) {
       String large = "x".repeat(900_000);
       for (int i = 0; i < 4; i++) {
@@ -183,7 +183,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void readerDetectsTruncationAfterTakingSnapshotOfLogState() throws Exception {
+  void readerCanDetectThatLogWasTruncatedAfterReadBegan() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.appendValues(1, "kept");
       LogView before = test.log.view();
@@ -293,7 +293,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void reportsIndexesOfInvalidRecords() throws Exception {
+  void rejectedAppendReportsWhichRecordInBatchIsInvalid() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "message.timestamp.after.max.ms", "1000")) {
       ByteBuf buf = Unpooled.directBuffer();
@@ -386,7 +386,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void listsBaseOffsetsOfSegmentsLastModifiedByGivenTimestamp() throws Exception {
+  void listOffsetsV0ReturnsBaseOffsetsOfSegmentsNotModifiedAfterTimestamp() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "1000")) {
       for (int i = 0; i < 3; i++) {
         test.appendValues(1, "x".repeat(700));
@@ -411,7 +411,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void capsListedSegmentOffsetsAtHighWatermark() throws Exception {
+  void listOffsetsV0CapsReturnedOffsetsAtHighWatermark() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "1000")) {
       test.appendValues(1, "a");
       test.append(PartitionLogFixture.batch(1, "b"));

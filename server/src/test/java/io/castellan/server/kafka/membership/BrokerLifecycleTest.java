@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 /** Tests cluster membership against Apache ZooKeeper. A second client acts as the admin tools. */
 final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   @Test
-  void createsZnodesRegistersAndBecomesController() throws Exception {
+  void firstBrokerCreatesZnodesAndRegistersAndIsElectedController() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     assertEquals(BROKER, broker.metadataCache().image().controllerId());
     assertTrue(broker.metadataCache().isController());

@@ -37,7 +37,8 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void warnsWhenInterBrokerProtocolVersionIsNewerThanFeatureZnodeImplies() throws Exception {
+  void warnsWhenConfiguredInterBrokerProtocolIsNewerThanClustersFeatureZnodeFormat()
+      throws Exception {
     put("/feature", "{\"features\":{},\"version\":1,\"status\":1}");
     Logger logger = (Logger) LoggerFactory.getLogger(KafkaZnodeFormatSelector.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();

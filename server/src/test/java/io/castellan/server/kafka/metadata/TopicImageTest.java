@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Tests partition lookup in a topic image. */
 final class TopicImageTest {
   @Test
-  void findsPartitionsWhenIndexesHaveGaps() {
+  void findsPartitionByNumberWhenPartitionNumbersAreNotConsecutive() {
     List<PartitionImage> partitions =
         Stream.of(0, 1, 4, 5, 9)
             .map(number -> new PartitionImage(number, 1, 0, List.of(1), List.of(1), 0, List.of()))

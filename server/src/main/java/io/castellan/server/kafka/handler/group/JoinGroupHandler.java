@@ -65,8 +65,8 @@ public final class JoinGroupHandler
     ClassicJoinGroupRequest join = decode(context, request);
     CoordinatorRuntime.Task<GroupCoordinatorShard> task =
         (shard, nowMs, out) -> {
-          // The request frame counts against the memory limit while the task is queued. Release it
-          // now, because the join may wait for minutes.
+          // Release the request's buffer now. It counts against the request memory limit, and the
+          // JoinGroup response may be delayed for minutes.
           context.releaseFrame();
           shard
               .classic()

@@ -134,8 +134,8 @@ public final class OffsetFetchHandler
     ClusterImage image = cluster.get();
     AtomicReferenceArray<OffsetFetch.Response.Group> results = new AtomicReferenceArray<>(count);
     AtomicInteger remaining = new AtomicInteger(count);
-    // If the request asks several times for all offsets of the same group, the results share one
-    // list, because it may be long.
+    // A request may list the same group several times, each time asking for all of its offsets.
+    // Those results share one list to save memory.
     Map<String, List<OffsetFetch.Response.Topics>> allOffsets = new ConcurrentHashMap<>();
     for (int i = 0; i < count; i++) {
       int resultIndex = i;

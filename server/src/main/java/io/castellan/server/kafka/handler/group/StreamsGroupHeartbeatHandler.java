@@ -107,8 +107,8 @@ public final class StreamsGroupHeartbeatHandler
         unauthorized.add(topic.name());
       }
     }
-    // Collect the errors of earlier attempts to create the internal topics before trying again, so
-    // that the response can tell the member why they are missing.
+    // Before retrying the creation of the missing internal topics, collect the errors of earlier
+    // attempts. The heartbeat response reports those errors to the member.
     List<String> failures =
         internalTopics.failures(topicsToCreate.stream().map(ValidatedNewTopic.Spec::name).toList());
     internalTopics.create(topicsToCreate, 2 * outcome.response().heartbeatIntervalMs());

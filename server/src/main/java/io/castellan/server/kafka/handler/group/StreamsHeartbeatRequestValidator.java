@@ -46,8 +46,8 @@ final class StreamsHeartbeatRequestValidator {
 
   /**
    * Rejects a heartbeat whose client tags or topology are too large. Apache Kafka has no such
-   * check: there, an oversized record fails every request whose records share its batch in the
-   * coordinator's log.
+   * check. There, the oversized record fails a whole batch write to the coordinator's log, and with
+   * it the other requests in that batch.
    */
   static void checkSize(Request request) throws StreamsGroupException {
     String tagsError =

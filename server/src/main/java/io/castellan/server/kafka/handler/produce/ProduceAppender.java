@@ -46,10 +46,10 @@ public final class ProduceAppender {
   }
 
   /**
-   * The request parameters that apply to a batch.
+   * The parameters of a Produce request that are needed to append one of its batches.
    *
-   * @param onWritten runs at most once, when the batch is in the log and only waits for
-   *     replication; its buffer is no longer used after that
+   * @param onWritten runs at most once, after the batch is written to the local log and before it
+   *     is replicated; the batch's buffer may then be released
    */
   record AppendOptions(
       RequestContext context,

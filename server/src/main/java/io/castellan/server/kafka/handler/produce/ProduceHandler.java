@@ -39,9 +39,9 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
    * @param cluster looks up the partitions that this broker does not host
    * @param appender appends the batches
    * @param topicStats records produce metrics
-   * @param onTopicWithoutId called when a producer sends the all-zero topic ID. The callback should
-   *     stop the broker from advertising the Produce versions that need topic IDs before the
-   *     producer reconnects.
+   * @param onTopicWithoutId called when a producer sends the all-zero topic ID. It should make the
+   *     broker stop advertising Produce version 13 and later, so that the producer uses topic names
+   *     after it reconnects.
    */
   public ProduceHandler(
       HostedPartitionRegistry registry,
@@ -62,8 +62,8 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
       KafkaRequestResponder<Produce.Response> responder) {
     if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
       onTopicWithoutId.run();
-      // Close the connection instead of returning an error. The error could identify the topic only
-      // by the all-zero topic ID, so the producer could not match it to a topic.
+      // A topic in the request has the all-zero topic ID. Close the connection instead of returning
+      // an error, because the producer could not tell which topic an error for that ID refers to.
       responder.close("the Produce request has a topic without a topic ID");
       return;
     }

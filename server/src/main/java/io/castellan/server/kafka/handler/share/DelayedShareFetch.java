@@ -57,11 +57,12 @@ final class DelayedShareFetch {
   private boolean closed;
 
   /**
-   * Creates the operation.
+   * Creates the pending ShareFetch.
    *
-   * @param sessionPartitions all partitions of the member's session, or none if the request closes
-   *     it
-   * @param brokerMaxBytes caps the response size, as do the request and the client's quota
+   * @param sessionPartitions all partitions of the member's share session; empty if the request
+   *     closes the session
+   * @param brokerMaxBytes the broker's limit on the response size, which applies in addition to the
+   *     request's limit and the client's quota
    */
   DelayedShareFetch(
       ShareFetchAndAcknowledgeContext member,
@@ -172,8 +173,8 @@ final class DelayedShareFetch {
   }
 
   /**
-   * Acquires records from one partition after another, starting at an index, until a limit is
-   * reached.
+   * Acquires records from the share session's partitions in round-robin order, until the request's
+   * record limit or byte limit is reached.
    */
   private void acquireFrom(int visitedCount, int first, ShareFetchWaiter waiter) {
     for (int i = visitedCount; i < sessionPartitions.size(); i++) {
@@ -216,9 +217,9 @@ final class DelayedShareFetch {
   }
 
   /**
-   * Prepares to wake this fetch when the partition gets new records. The partition's count of
-   * readable bytes is noted before the log is read, so that an append during the read is not
-   * missed; see {@link DelayedFetchTrigger}.
+   * Registers this fetch to be woken when the partition gets new records. The partition's byte
+   * count is saved before the log is read, so that an append during the read also wakes the fetch;
+   * see {@link DelayedFetchTrigger}.
    */
   private void watch(HostedPartitionHandle partition) {
     long bytesBefore = partition.readableBytes();

@@ -35,10 +35,11 @@ record ShareCoordinatorRequestSplitter<T, P, R>(
   }
 
   /**
-   * Runs the operation for every partition if the client has CLUSTER_ACTION.
+   * Runs a share coordinator operation on each requested partition, provided that the client has
+   * the CLUSTER_ACTION permission.
    *
    * @param errorResult builds the result of a partition for which the operation is not run
-   * @param topicResult builds a topic of the response
+   * @param topicResult builds the response entry of one topic
    * @param done receives all topic results
    */
   <S> void dispatch(

@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The share group member that sent a request: resolves and authorizes its partitions, manages its
- * session and applies its acknowledgements. Owned by the request.
+ * The state of one ShareFetch or ShareAcknowledge request of a share group member. It resolves and
+ * authorizes the requested partitions, manages the member's share session and applies the
+ * acknowledgements. Owned by the request.
  */
 final class ShareFetchAndAcknowledgeContext {
   private final RequestedPartitionResolver partitions;
@@ -57,8 +58,8 @@ final class ShareFetchAndAcknowledgeContext {
   }
 
   /**
-   * Returns an empty collector of leader hints, with which the response names the current leader of
-   * each partition that this broker does not lead.
+   * Creates a collector for the response's leader hints (KIP-951). A hint names the current leader
+   * of a partition that this broker does not lead.
    */
   CurrentLeaderHintCollector newLeaderHints() {
     return new CurrentLeaderHintCollector(partitions, context.listenerName(), true);

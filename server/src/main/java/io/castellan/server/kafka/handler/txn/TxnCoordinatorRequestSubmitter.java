@@ -24,7 +24,7 @@ final class TxnCoordinatorRequestSubmitter {
    */
   interface Request {
     /**
-     * Runs the operation on the shard's lane.
+     * Runs this request on the lane of the transaction coordinator shard.
      *
      * @param newProducerId an unused producer ID, or -1 for none
      */

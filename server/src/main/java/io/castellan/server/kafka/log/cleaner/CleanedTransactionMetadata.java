@@ -40,8 +40,8 @@ final class CleanedTransactionMetadata {
   /**
    * Creates an empty tracker of the transactions seen during compaction.
    *
-   * @param onRetainedAbort receives each aborted transaction whose data batches were still in the
-   *     log, in the order of the abort markers
+   * @param onRetainedAbort called at each abort marker whose transaction still had data batches in
+   *     the log
    */
   CleanedTransactionMetadata(Consumer<AbortedTxn> onRetainedAbort) {
     this.onRetainedAbort = onRetainedAbort;

@@ -31,8 +31,8 @@ final class CompactionSegmentGrouper {
       bytes += segment.sizeInBytes();
       offsetIndexBytes += segment.offsetIndexBytes();
       timeIndexBytes += segment.timeIndexBytes();
-      // An empty segment may join a group even if the group then spans more than 2^31 offsets.
-      // Otherwise one empty segment would be left behind for every 2^31 offsets.
+      // Segments that are merged into one may normally span at most 2^31 offsets. Empty segments
+      // are exempt, or compaction would leave one empty segment behind for every 2^31 offsets.
       boolean fits =
           bytes <= config.segmentBytes()
               && offsetIndexBytes <= config.segmentIndexBytes()

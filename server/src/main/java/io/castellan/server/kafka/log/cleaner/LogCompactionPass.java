@@ -298,9 +298,9 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
   }
 
   /**
-   * Chooses the exception for a missing segment file. If the segment is still part of the log,
-   * returns the original error. Otherwise the log deleted the segment itself, and the returned
-   * exception just aborts the compaction.
+   * Returns the exception to throw when a segment file is missing. If the segment is still part of
+   * the log, this is the original I/O error. If the log has removed the segment on purpose, it is
+   * an exception that only aborts the compaction.
    */
   private RuntimeException abortedOrMissing(
       LogSegment segment, SegmentFileMissingException missing) {

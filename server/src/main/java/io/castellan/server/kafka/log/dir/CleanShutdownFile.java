@@ -23,9 +23,8 @@ final class CleanShutdownFile {
 
   /**
    * The text appended to the clean shutdown file if records may have been lost and the controller
-   * has not been notified. Storing it in that file makes the clean shutdown marker and the data
-   * loss flag one atomic write. It also means that an Apache Kafka broker, which deletes the file
-   * at startup, removes both.
+   * has not been notified. Sharing one file lets the clean shutdown marker and this data loss flag
+   * be written atomically. Apache Kafka deletes the file at startup, and so clears the flag too.
    */
   private static final String DATA_LOSS_SUFFIX = "\nrecords may be lacking\n";
 

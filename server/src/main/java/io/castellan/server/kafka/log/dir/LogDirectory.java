@@ -194,9 +194,9 @@ public final class LogDirectory implements AutoCloseable {
   }
 
   /**
-   * Flags possible data loss without a host crash: the disk is new, or it failed and the kernel may
-   * have dropped dirty pages. The next startup treats this like a power loss unless {@link
-   * #clearDataLossFlag} is called first.
+   * Flags that records may have been lost although the host did not crash. This applies to a new
+   * disk, and to a failed disk whose dirty pages the kernel may have dropped. The next startup
+   * recovers as after a power loss, unless {@link #clearDataLossFlag} is called first.
    */
   public void markPossibleDataLoss() {
     possibleDataLoss = true;
@@ -206,8 +206,8 @@ public final class LogDirectory implements AutoCloseable {
 
   /**
    * Durably removes the clean shutdown file before any log is opened, so that a crash triggers
-   * recovery. Call this as late as possible: a startup that fails on ZooKeeper or a port has not
-   * touched any log.
+   * recovery. Call this as late as possible, so that an early startup failure, such as unreachable
+   * ZooKeeper or a port in use, does not cause a needless recovery.
    */
   public void markInUse() {
     if (!possibleDataLoss) {
@@ -349,8 +349,8 @@ public final class LogDirectory implements AutoCloseable {
           ownerCheck);
     }
     checkpoints.markUnopened(topicPartition);
-    // An earlier broker process may have detected a host crash but never opened this log. In that
-    // case the log still needs the recovery that follows a host crash.
+    // Also check the boot id in the partition's own directory. It is left there if an earlier
+    // startup detected a host crash but did not recover this log.
     boolean logHostCrashed =
         hostCrashed || (!hadCleanShutdown && HostCrashDetector.hasRebootedSinceLastUse(directory));
     long cleanerOffset = checkpoints.cleanerOffset(topicPartition);
@@ -539,8 +539,8 @@ public final class LogDirectory implements AutoCloseable {
       return;
     }
     if (!possibleDataLoss) {
-      // Delete the boot id file: all data is fsynced, so a reboot can no longer lose records. The
-      // file would also go stale if Apache Kafka, which ignores it, ran on this directory next.
+      // All data is fsynced, so the boot id file is no longer needed to detect a host crash. Delete
+      // it, because it would become stale if Apache Kafka ran on this directory next.
       HostCrashDetector.delete(path);
     }
     if (checkpoints.unopenedLogs().isEmpty()) {

@@ -67,11 +67,12 @@ public final class OffsetCheckpoints {
   private final Set<String> expectedCheckpoints = ConcurrentHashMap.newKeySet();
 
   /**
-   * Reads the checkpoints of a locked log directory.
+   * Reads the checkpoint files of a log directory that the caller has locked.
    *
-   * @param names the names of the directory's entries
-   * @param hasLogs whether any of them is a live partition log
-   * @param isDirectoryInPlace see {@link LogDirectory#isInPlace}; checked before each later write
+   * @param names the names of the files and subdirectories in the log directory
+   * @param hasLogs whether the directory contains a live partition log
+   * @param isDirectoryInPlace returns false if the directory has been removed or unmounted (see
+   *     {@link LogDirectory#isInPlace}); checked before each checkpoint write
    */
   OffsetCheckpoints(
       Path path,
@@ -134,8 +135,8 @@ public final class OffsetCheckpoints {
   }
 
   /**
-   * Returns true if the checkpoints may have an entry for this partition. The entry can belong to a
-   * deleted log if the disk was too full to rewrite the checkpoints at startup. Creating a new log
+   * Returns true if the checkpoint files may have an entry for this partition. The entry may be
+   * stale: on a full disk, startup cannot remove the entries of deleted logs. Creating a new log
    * for the partition removes the entry.
    */
   public boolean hasEntry(TopicPartition topicPartition) {
@@ -293,8 +294,8 @@ public final class OffsetCheckpoints {
     if (checkpoint.equals(HIGH_WATERMARK_CHECKPOINT) && present.size() < all.size()) {
       findMissingLogs(all, names);
     }
-    // Write a recovery point checkpoint in a new log directory right away. If a later startup finds
-    // no such file, it then knows that the file was lost.
+    // In a new log directory, create the recovery point checkpoint file immediately. A later
+    // startup can then treat a missing file as lost rather than as never written.
     boolean initialized =
         !checkpoint.equals(RECOVERY_POINT_CHECKPOINT) || names.contains(checkpoint);
     if (present.size() < all.size() || (!initialized && !hasLogs)) {
@@ -325,8 +326,9 @@ public final class OffsetCheckpoints {
   }
 
   /**
-   * Finds checkpointed logs whose directories are missing. A log that this broker renamed with a
-   * suffix, such as {@code -delete} or {@code -stray}, does not count.
+   * Finds the partitions that are listed in a checkpoint file but have no directory. A directory
+   * that was only renamed with a suffix such as {@code -delete} or {@code -stray} is not reported
+   * as missing.
    */
   private void findMissingLogs(Map<TopicPartition, Long> offsets, Set<String> names) {
     Set<String> known = new HashSet<>(names);

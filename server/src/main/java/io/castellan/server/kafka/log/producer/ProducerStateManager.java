@@ -66,8 +66,8 @@ public final class ProducerStateManager {
   }
 
   /**
-   * Adds a producer loaded from a producer snapshot, or from the file that stores the starting
-   * point for crash recovery.
+   * Adds a producer's state that was loaded from a producer snapshot or from the active segment's
+   * recovery checkpoint file.
    */
   public void restore(ProducerStateEntry producer) {
     producers.put(producer.producerId, producer);

@@ -90,14 +90,14 @@ public final class TxnVerificationState {
   }
 
   /**
-   * Sends an out-of-order batch through transaction verification if earlier batches of its producer
-   * are still being verified, so that the broker appends them all in sequence order. A producer has
-   * up to five batches in flight.
+   * Defers an out-of-order batch if earlier batches of its producer are still waiting for
+   * transaction verification. The batch is then verified too, so that all of them are appended in
+   * sequence order. A producer has up to five batches in flight.
    *
-   * <p>Without this, the following could happen. Batches 0 and 1 await verification. Batch 0 is
+   * <p>Example of the failure that this prevents: batches 0 and 1 await verification. Batch 0 is
    * verified and starts the transaction. Batch 2 arrives, needs no verification, and is rejected
-   * because batch 1 is missing. Batch 1 is then verified and appended. The producer sees batches 0
-   * and 1 succeed and batch 2 fail with OUT_OF_ORDER_SEQUENCE_NUMBER, which is fatal.
+   * because batch 1 is missing. Batch 1 is then appended. The producer sees batch 2 fail with
+   * OUT_OF_ORDER_SEQUENCE_NUMBER after batch 1 succeeded, which is fatal.
    */
   public ProducerStateManager.Rejection deferIfOutOfOrder(
       RecordBatch batch,
@@ -130,12 +130,12 @@ public final class TxnVerificationState {
   }
 
   /**
-   * Cancels the producer's pending verifications when a marker ends its transaction on this
-   * partition.
+   * Cancels the producer's pending transaction verifications when a marker ends its transaction on
+   * this partition.
    *
-   * <p>The producer gets its EndTxn response before the markers are written, so a batch of its next
-   * transaction may already be awaiting verification. If the marker bumps the producer epoch, such
-   * a batch is recognized by having the new epoch, and its verification is kept.
+   * <p>A verification for the producer's next transaction may already be pending, because EndTxn
+   * returns before the markers are written. Such a verification is kept if the marker bumps the
+   * producer epoch and the waiting batch already has the new epoch.
    */
   public void onMarker(RecordBatch marker, AppendOrigin origin) {
     PendingVerification entry = pending.get(marker.producerId());

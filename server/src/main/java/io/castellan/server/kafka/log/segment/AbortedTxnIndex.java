@@ -32,8 +32,8 @@ public final class AbortedTxnIndex {
   private volatile Path path;
 
   /**
-   * The backing array of the {@code entries} list, or an empty array if the next append must
-   * allocate a new one. Elements that readers can already see are never overwritten.
+   * The array behind the {@code entries} list, which readers share. Appends only fill its unused
+   * slots. It is reset to an empty array to force the next append to allocate a new one.
    */
   private AbortedTxn[] backingArray = {};
 

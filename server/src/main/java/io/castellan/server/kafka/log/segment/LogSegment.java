@@ -33,8 +33,8 @@ public final class LogSegment {
   private static final int MIN_INDEXED_BYTES = 8 << 10;
 
   /**
-   * The size above which a segment's offset index must not be empty. A segment that large was
-   * written by more than one append, so it must have index entries.
+   * The segment size above which an empty offset index is always treated as corrupt. Such a large
+   * segment must have had several appends, and so must have index entries.
    */
   private static final int MAX_UNINDEXED_BYTES = 64 << 20;
 
@@ -63,7 +63,7 @@ public final class LogSegment {
 
   private boolean sealed;
 
-  /** Whether the log file was truncated since the segment was last finalized by {@link #seal}. */
+  /** Whether the log file has been truncated since the last call to {@link #seal}. */
   private boolean truncatedSinceSeal;
 
   private long firstTimestamp = -1;
@@ -171,17 +171,17 @@ public final class LogSegment {
   }
 
   /**
-   * Returns a segment to replace this one, with empty indexes whose file names have the given
-   * suffix.
+   * Creates the segment object for a rewritten copy of this segment's log file. Its indexes start
+   * empty, and their file names end in the given suffix.
    */
   LogSegment replacement(Path logFile, int bytes, String suffix) {
     return new LogSegment(logFile, baseOffset, suffix, bytes, createdMs);
   }
 
   /**
-   * Returns true if the offset index has lost its entries, so that every read would scan the whole
-   * segment. An empty offset index is normal only for a segment with very few appends. Such a
-   * segment is recognized by its small size or its nearly empty time index.
+   * Returns true if the offset index has lost its entries, which would make every read scan the
+   * whole segment. An empty offset index does not count as lost if the segment is small, or if it
+   * is of moderate size and its time index is also nearly empty.
    */
   private boolean lacksOffsets() {
     return indexes.offsets().count() == 0
@@ -361,8 +361,8 @@ public final class LogSegment {
       return false;
     }
     if ((open != null && !open.isIdle()) || !refCount.tryLockExclusive()) {
-      // The files are in use, or all references to the segment have been released. Report the files
-      // as closed only in the second case, because the last release closed them.
+      // The files cannot be closed here: either they are in use, or the segment's last reference
+      // was released, which already closed them. Return true only in the second case.
       return refCount.isReleased();
     }
     try {
@@ -606,8 +606,8 @@ public final class LogSegment {
   }
 
   /**
-   * Returns an exclusive upper bound for the offsets stored before the given file position, or -1
-   * if the offset index has no entry at or after that position.
+   * Returns an offset that is higher than every offset stored before the given file position.
+   * Returns -1 if the offset index has no entry at or after that position.
    */
   public long upperBoundOffset(int position) {
     return indexes.offsets().upperBoundOffset(position);
@@ -647,9 +647,9 @@ public final class LogSegment {
   }
 
   /**
-   * Finds the batch for an offset like {@link #find}, but starts the scan at the given file
-   * position, which should be that of this batch or an earlier one. If a corrupt index gave a wrong
-   * position, the scan restarts from the beginning of the segment.
+   * Like {@link #find}, finds the batch that contains an offset, but scans from the file position
+   * {@code from}. If that position turns out to be wrong because the index is corrupt, the scan
+   * restarts at the beginning of the segment.
    */
   public @Nullable SegmentBatchHeaderCursor findFrom(int from, long offset, int endPosition) {
     if (from >= endPosition) {

@@ -39,8 +39,8 @@ public final class LogSegmentRepairer {
   }
 
   /**
-   * Copies a segment's valid batches into a new file. An open file stays readable after it is
-   * deleted.
+   * Copies a segment's valid batches into a new file. This works even if the segment file was
+   * deleted, as long as it is still open.
    *
    * @param endOffset the offset after the segment
    * @param onLoss receives the first lost offset before the corrupt file is replaced

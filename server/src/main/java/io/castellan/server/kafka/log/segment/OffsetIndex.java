@@ -70,8 +70,8 @@ public final class OffsetIndex extends SparseIndex {
   }
 
   /**
-   * Returns an exclusive upper bound for the offsets stored before the given file position, or -1
-   * if the index has no entry at or after that position.
+   * Returns an offset that is higher than every offset stored before the given file position.
+   * Returns -1 if the index has no entry at or after that position.
    */
   long upperBoundOffset(int position) {
     int index = floor(entry -> entry.getInt(4) < position) + 1;

@@ -34,7 +34,10 @@ public final class OpenSegmentCache {
   public static final OpenSegmentCache UNBOUNDED =
       new OpenSegmentCache(Integer.MAX_VALUE, Runnable::run);
 
-  /** The number of segments kept open when connections have exhausted the file descriptors. */
+  /**
+   * The reduced limit on open segments that applies when client connections have used up the
+   * process's file descriptors.
+   */
   private static final int SEGMENTS_WHEN_EXHAUSTED = 4;
 
   private static final int MIN_OPEN_SEGMENTS = 64;

@@ -15,14 +15,15 @@ import org.jspecify.annotations.Nullable;
  * Estimates which parts of a segment are in the page cache and can be sent without blocking on
  * disk. Thread-safe, except for {@link #onAppend}.
  *
- * <p>Recently written data is assumed to be cached. Other ranges are probed by timing a transfer to
- * {@code /dev/null}, which is almost free for cached data and loads uncached data. If the probe is
- * fast for both the range and one byte a few MiB further on, everything in between is assumed to be
- * cached. Otherwise each range is loaded before it is sent.
+ * <p>Recently written data is assumed to be cached. Any other byte range is probed by timing its
+ * transfer to {@code /dev/null}. The transfer is almost free for cached data, and loads uncached
+ * data into the cache. If it is fast, one byte a few MiB ahead is probed too. If both probes are
+ * fast, everything in between is assumed to be cached. Otherwise each range is loaded before it is
+ * sent.
  *
- * <p>A few cached ranges are remembered, one per reader; additional readers evict each other's
- * ranges, which only costs more probes. Estimates expire quickly, because a busy broker's page
- * cache turns over in minutes and the tail of an idle partition goes cold too.
+ * <p>A few cached ranges are remembered, one per reader. More readers than that only cause more
+ * probes. Estimates expire quickly, because a busy broker evicts even an idle partition's newest
+ * data from the page cache within minutes.
  */
 public final class PageCacheEstimator {
   /** Loads a byte range of the file into the page cache. */
@@ -47,9 +48,9 @@ public final class PageCacheEstimator {
   private record AppendPosition(int position, long offset) {}
 
   /**
-   * Marks where the recently appended data starts; that data is assumed to be in the page cache.
-   * Appends are grouped into time windows. The last two windows are kept, so that recent appends
-   * are not forgotten when a new window starts.
+   * Tracks where the recently appended data, which is assumed to be in the page cache, starts in
+   * the segment. Time is divided into windows, and the appends of the current and the previous
+   * window count as recent.
    *
    * @param older the first append of the previous window, if it is still recent
    * @param newer the first append of the current window
@@ -64,8 +65,8 @@ public final class PageCacheEstimator {
   static final long ESTIMATE_TTL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
-   * The number of bytes to look ahead after a read that hit the page cache. If a test read at that
-   * distance also hits, the bytes in between are assumed to be cached.
+   * The distance ahead of a reader at which one byte is probed after the reader's own read hit the
+   * page cache. If that byte is cached too, all bytes in between are assumed to be cached.
    */
   private static final int LOOKAHEAD_BYTES = 4 << 20;
 
@@ -73,14 +74,14 @@ public final class PageCacheEstimator {
   private static final int RECENT_WRITE_BYTES = 2 << 20;
 
   /**
-   * The longest read time per MiB at which data counts as being in the page cache: well above a
-   * page cache read, and below any disk read.
+   * The time limit per MiB for a read to count as a page cache hit. It is well above the time of a
+   * cached read, and below that of any disk read.
    */
   private static final long CACHED_NANOS_PER_MIB = TimeUnit.MICROSECONDS.toNanos(200);
 
   /**
-   * The time allowed for system call overhead when a read is timed to detect a page cache hit. It
-   * is shorter than reading one page from disk.
+   * A fixed allowance for system call overhead, added to the time limit under which a read counts
+   * as a page cache hit. It is shorter than reading one page from disk.
    */
   private static final long CACHED_BASE_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
 
@@ -105,8 +106,8 @@ public final class PageCacheEstimator {
   private volatile @Nullable RecentAppends recentAppends;
 
   /**
-   * The file position of the last lookahead read that missed the page cache. Such reads test
-   * whether the data ahead of a consumer is cached.
+   * The file position of the last test read that missed the page cache. A test read checks whether
+   * the data ahead of a consumer's position is cached.
    */
   private volatile long lastMissPosition = -1;
 
@@ -141,9 +142,9 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Returns the file position at which the segment's recently appended data starts, which is
-   * assumed to be in the page cache. Returns {@link #UNKNOWN} if the offset is older than that
-   * data, or if nothing was appended recently.
+   * Returns the file position from which the segment's data is recent enough to be assumed in the
+   * page cache. Returns {@link #UNKNOWN} if the given offset lies before that position, or if
+   * nothing was appended recently.
    */
   public int recentAppendPosition(long offset) {
     RecentAppends last = recentAppends;
@@ -228,9 +229,9 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Returns true if a byte a few MiB ahead of the reader is in the page cache. Nearer bytes prove
-   * nothing, because kernel readahead always caches them for a sequential reader. Testing an
-   * uncached byte costs a disk seek, so its position is remembered to avoid repeating the test.
+   * Returns true if a byte a few MiB ahead of the reader is in the page cache. A nearer byte would
+   * prove nothing, because kernel readahead caches it anyway. Probing an uncached byte costs a disk
+   * seek, so the position of a miss is remembered and not probed again.
    */
   private boolean isLookaheadCached(long end, long lookaheadPosition, Probe probe)
       throws IOException {

@@ -3,13 +3,14 @@ package io.castellan.server.kafka.log.segment;
 import io.castellan.server.storage.StorageException;
 
 /**
- * A background CRC check of the batches that crash recovery skipped: those between the recovery
- * point and the offset saved in {@code ActiveSegmentRecoveryCheckpoint}. They were never fsynced,
- * so a volume that was detached or restored from a snapshot may have lost them without a reboot.
+ * Verifies in the background the CRCs of the batches that crash recovery skipped. These are the
+ * batches between the recovery point and the offset saved in {@code
+ * ActiveSegmentRecoveryCheckpoint}. They were never fsynced, so they can be lost even without a
+ * reboot, for example if the volume was detached or restored from a snapshot.
  *
- * <p>One background thread calls {@link #verifyNextChunk} until all are verified. If a reader on
- * any thread reaches an unchecked batch first, the reader verifies the batches that it is about to
- * return. A corrupt batch is therefore never served, and startup does not wait for the check.
+ * <p>One background thread calls {@link #verifyNextChunk} until all batches are verified. A reader
+ * that reaches unverified batches first verifies them itself before returning them. A corrupt batch
+ * is therefore never served, and startup does not wait for the check.
  */
 public final class PostRecoverySegmentCrcCheck {
   private static final int CHUNK_BYTES = 16 << 20;
@@ -22,11 +23,12 @@ public final class PostRecoverySegmentCrcCheck {
   private volatile boolean damaged;
 
   /**
-   * Creates a pending check.
+   * Creates a CRC check of the batches that crash recovery skipped.
    *
-   * @param fromOffset the recovery point
-   * @param endOffset the offset from which recovery resumed scanning
-   * @param verifiedPosition the position of a batch at or before the recovery point
+   * @param fromOffset the log's recovery point
+   * @param endOffset the offset after the skipped batches, at which recovery started to scan
+   * @param verifiedPosition the file position at which to start checking: that of a batch at or
+   *     before the recovery point
    * @param endPosition the file position of {@code endOffset}
    */
   PostRecoverySegmentCrcCheck(
@@ -97,9 +99,10 @@ public final class PostRecoverySegmentCrcCheck {
   }
 
   /**
-   * Returns how many bytes of a read are verified and may be served.
+   * Verifies the CRCs of the batches in a byte range that is about to be read, and returns how many
+   * bytes from its start may be served.
    *
-   * @param position the position of the read's first batch
+   * @param position the file position of the first batch in the range
    * @throws StorageException if the first batch is corrupt
    */
   public int validBytes(int position, int bytes) {

@@ -143,7 +143,10 @@ public final class SegmentIndexes {
     writeEntries();
   }
 
-  /** Writes the buffered entries to the files, without a final time index entry. */
+  /**
+   * Writes the buffered index entries to the index files. Unlike {@link #seal}, it does not add a
+   * time index entry for the segment's largest timestamp.
+   */
   public void writeEntries() {
     offsets.writeEntries();
     times.writeEntries();

@@ -3,11 +3,12 @@ package io.castellan.server.kafka.log.segment;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The reference count of a {@link LogSegment}, initially 1 for the log that owns it. Thread-safe.
+ * The reference count of a {@link LogSegment}. It starts at 1, for the log that owns the segment.
+ * Thread-safe.
  *
- * <p>A count of 1 does not imply that the log holds that reference, because a reader can keep the
- * segment after the log has released it. One bit of the same atomic integer therefore records the
- * log's release, so that {@link #tryLockExclusive} checks the count and the bit at once.
+ * <p>A flag bit in the same atomic integer records whether the log has released its reference. With
+ * it, {@link #tryLockExclusive} can tell atomically whether the only remaining reference belongs to
+ * the log or to a reader.
  */
 final class SegmentRefCount {
   private static final int EXCLUSIVE = Integer.MIN_VALUE;

@@ -22,8 +22,8 @@ public final class BrokerMBeanManager implements AutoCloseable {
   private static final long SERVER_POLL_MS = 200;
 
   /**
-   * How often the MBeans are updated to pick up changes that trigger no update themselves, such as
-   * the first request of an API version.
+   * The interval of the periodic MBean update. It registers MBeans that no event announces, such as
+   * the request metrics of an API version that was just used for the first time.
    */
   private static final long UPDATE_INTERVAL_MS = 1000;
 

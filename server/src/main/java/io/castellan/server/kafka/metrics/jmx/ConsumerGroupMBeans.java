@@ -22,8 +22,8 @@ final class ConsumerGroupMBeans {
   private static final long REFRESH_MS = 5_000;
 
   /**
-   * The interval between refreshes of the group metrics is at least this many times as long as one
-   * refresh takes. This limits the cost on a broker with many groups.
+   * The minimum wait between refreshes of the group metrics, as a multiple of the time that the
+   * last refresh took. This limits the cost on a broker with many groups.
    */
   private static final long REFRESH_BACKOFF_FACTOR = 50;
 

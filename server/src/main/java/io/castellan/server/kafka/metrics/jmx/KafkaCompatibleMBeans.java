@@ -21,13 +21,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Defines the broker's MBeans under Apache Kafka's names. All sources can be read from any thread.
+ * Defines the broker's MBeans under Apache Kafka's names. All components of this record can be read
+ * from any thread.
  *
- * @param lateTransactions the number of partitions with late transactions
+ * @param lateTransactions the number of partitions with a transaction that has been open for too
+ *     long
  * @param startedMs the wall-clock time at which the broker started serving
  * @param session the ZooKeeper session statistics
- * @param eventLoops the IDs of the event loop threads, which serve connections and all requests
- *     that do not wait
+ * @param eventLoops the IDs of the event loop threads, which serve connections and non-blocking
+ *     requests
  */
 public record KafkaCompatibleMBeans(
     KafkaApiHandlerRegistry handlers,

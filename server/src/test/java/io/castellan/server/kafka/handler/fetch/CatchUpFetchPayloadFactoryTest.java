@@ -30,7 +30,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how records that were read from disk are sent. */
+/** Tests when a Fetch response with old records that are not in the page cache is throttled. */
 class CatchUpFetchPayloadFactoryTest {
   private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
   private final CatchUpFetchThrottler scheduler =

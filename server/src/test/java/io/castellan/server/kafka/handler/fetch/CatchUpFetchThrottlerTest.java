@@ -55,7 +55,7 @@ class CatchUpFetchThrottlerTest {
   }
 
   @Test
-  void throttlesColdFetchesOnlyWhileCaughtUpConsumerIsActive() {
+  void throttlesFetchesFromDiskOnlyWhileAnotherConsumerReadsLogTail() {
     assertFalse(scheduler.isThrottling());
     scheduler.onTailRead();
     assertTrue(scheduler.isThrottling());
@@ -72,7 +72,7 @@ class CatchUpFetchThrottlerTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, 50_000, 1_000_000})
-  void fetchesFromDiskGetConfiguredShareOfTimeEvenIfEventLoopRunsLate(long lateNanos) {
+  void fetchesFromDiskGetConfiguredCpuShareDespiteTimerDelays(long lateNanos) {
     backfill("a");
     backfill("b");
     while (clock.nanoTime() < SECOND_NANOS) {
@@ -91,7 +91,7 @@ class CatchUpFetchThrottlerTest {
   }
 
   @Test
-  void eventLoopPauseNeitherStallsColdFetchesNorCausesLongBurst() {
+  void throttledFetchesResumeWithoutLargeBurstAfterEventLoopPause() {
     scheduler.execute(() -> clock.advanceNanos(SECOND_NANOS));
     backfill("a");
     runScheduledTask(0);

@@ -174,8 +174,8 @@ class FetchSessionCacheTest {
   }
 
   /**
-   * If a partition removed from the session kept the session's fetch time, a follower that stopped
-   * fetching it would still count as caught up.
+   * Fetches in a session must not update the last fetch time of a partition that was removed from
+   * it. Otherwise a follower that stopped fetching the partition would still count as caught up.
    */
   @Test
   void lastFetchTimeStopsAdvancingForPartitionRemovedFromSession() {
@@ -215,7 +215,7 @@ class FetchSessionCacheTest {
   }
 
   @Test
-  void doesNotCacheOversizedTopicNames() {
+  void fetchWithOverlongTopicNameGetsNoFetchSession() {
     List<Fetch.Request.Topic> oversized =
         List.of(
             new Fetch.Request.Topic("t".repeat(250), Uuid.ZERO, List.of(partitionRequest(0, 0))));

@@ -126,7 +126,7 @@ class ZeroCopyFetchRecordsTest {
   }
 
   @Test
-  void releasesAllPayloadsWhenTransferFails() throws Exception {
+  void failureToSendOnePartitionReleasesRecordsOfAllPartitionsInResponse() throws Exception {
     ZeroCopyFetchRecords delegate = new ZeroCopyFetchRecords(slice(1000));
     RecordsPayload failing =
         new RecordsPayload() {

@@ -83,7 +83,7 @@ class LogDirectoryTest {
    * the next startup, and must still be truncated at the gap when a later startup opens it.
    */
   @Test
-  void gapLeftByPowerLossIsTruncatedEvenIfFirstAttemptToOpenLogFails() throws Exception {
+  void offsetGapFromPowerLossIsStillTruncatedAfterFailedAttemptToOpenLog() throws Exception {
     Path first = root.resolve(PARTITION.toString()).resolve("00000000000000000000.log");
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);

@@ -78,7 +78,7 @@ class VerificationGuardTest {
   }
 
   @Test
-  void batchVerifiedBeforeItsPredecessorGetsOutOfOrderSequenceError() throws Exception {
+  void transactionalBatchVerifiedAheadOfEarlierBatchGetsOutOfOrderSequenceError() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       VerificationGuard second = new VerificationGuard();
@@ -95,7 +95,7 @@ class VerificationGuardTest {
    * in a later one that continues its sequence numbers.
    */
   @Test
-  void inFlightBatchesAreAppendedInSequenceOrder() throws Exception {
+  void batchesAwaitingTransactionVerificationAreAppendedInSequenceOrder() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       for (int next = 0; next < 6; next += 3) {
         VerificationGuard first = new VerificationGuard();

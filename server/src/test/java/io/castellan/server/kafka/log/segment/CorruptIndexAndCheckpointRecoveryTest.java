@@ -43,7 +43,8 @@ class CorruptIndexAndCheckpointRecoveryTest {
         "leader-epoch-checkpoint",
         "castellan.mark"
       })
-  void rebuildingDamagedAuxiliaryFileRestoresSameLogState(String suffix) throws Exception {
+  void damagedIndexOrCheckpointFileIsRebuiltWithoutChangingLogState(String suffix)
+      throws Exception {
     for (boolean clean : new boolean[] {true, false}) {
       for (String damage : List.of("zeroed", "empty", "garbage", "missing")) {
         try (PartitionLogFixture test =

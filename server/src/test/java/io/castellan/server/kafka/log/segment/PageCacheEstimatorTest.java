@@ -97,7 +97,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void evictsLeastRecentlyProbedRange() throws IOException {
+  void forgetsOldestCachedByteRangeWhenTooManyAreTracked() throws IOException {
     for (int reader = 0; reader < 9; reader++) {
       probeAsCached(reader * 100);
     }
@@ -106,7 +106,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void afterIdlePeriodOnlyNewAppendsCountAsCached() {
+  void afterIdlePeriodOnlyNewlyAppendedBytesCountAsInPageCache() {
     estimator.onAppend(0, 0);
     assertTrue(estimator.isLikelyCached(0, 100, 100));
     clock.advanceMs(TTL_MS);
@@ -119,7 +119,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void continuouslyAppendedDataCountsAsCachedOnlyWhileRecent() {
+  void onlyRecentlyAppendedBytesOfGrowingSegmentCountAsInPageCache() {
     for (int second = 0; second < 300; second++) {
       estimator.onAppend(second, second);
       assertTrue(
@@ -132,7 +132,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void appendAfterTruncationCountsAsCached() {
+  void bytesAppendedAfterTruncationCountAsInPageCache() {
     estimator.onAppend(1000, 10);
     estimator.onAppend(500, 5);
     assertTrue(estimator.isRecentlyWritten(500, 600));

@@ -49,8 +49,9 @@ class PartitionLogWriteBatchingTest {
   }
 
   /**
-   * Truncation makes a closed segment active again while a background fsync of it is pending. That
-   * fsync must not write appends that are still queued.
+   * A background fsync of a closed segment is pending when a truncation makes that segment active
+   * again. New appends are then buffered in memory, and the fsync task must not write them to the
+   * file.
    */
   @Test
   void backgroundFsyncDoesNotWriteQueuedAppends() throws Exception {
