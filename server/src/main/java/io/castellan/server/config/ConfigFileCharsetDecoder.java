@@ -40,10 +40,9 @@ public final class ConfigFileCharsetDecoder {
    */
   public record Line(String text, Charset charset) {
     /**
-     * Returns part of this line, decoded with the given charset instead of the detected one. A
-     * password then has the same value as in a program that uses that charset, such as Apache
-     * Kafka. Text from a UTF-16 file is returned unchanged, because such a program cannot read the
-     * file at all.
+     * Decodes part of this line again, with the given charset instead of the detected one. This
+     * gives a non-ASCII password the same value as Apache Kafka would read. Text from a UTF-16 file
+     * is returned unchanged, because Apache Kafka cannot read such a file at all.
      */
     public String readAs(Charset assumed, String part) {
       return isUtf16(charset) ? part : new String(part.getBytes(charset), assumed);
@@ -176,9 +175,9 @@ public final class ConfigFileCharsetDecoder {
       edited.forEach(line -> text.append(line.text()).append('\n'));
       return text.toString().getBytes(charset);
     }
-    // A byte order mark makes Apache Kafka and Apache ZooKeeper misread the key on the first line.
-    // If the edit put another line first, drop the mark so that it does not corrupt that line's
-    // key.
+    // Keep the byte order mark only if the file's original first line is still first. Apache Kafka
+    // and Apache ZooKeeper read the mark as part of the first key, so it would corrupt the key of a
+    // new first line.
     boolean marked = byteOrderMark && !lines.isEmpty() && edited.indexOf(lines.get(0)) == 0;
     StringBuilder text = new StringBuilder(marked ? "\u00ef\u00bb\u00bf" : "");
     edited.forEach(line -> text.append(line.readAs(ISO_8859_1, line.text())).append('\n'));
@@ -192,9 +191,8 @@ public final class ConfigFileCharsetDecoder {
     if (!isValid(line, UTF_8)) {
       return charset;
     }
-    // A line of GBK text can happen to be valid UTF-8 as well. Read as UTF-8, such a line has only
-    // one-byte and two-byte characters, whereas real Chinese UTF-8 has three-byte characters. In a
-    // GBK file, such a line is therefore read as GBK.
+    // A line in a GBK file may also be valid UTF-8 by accident. Real Chinese UTF-8 has three-byte
+    // characters, so if the line would have none as UTF-8, read it as GBK.
     boolean twoByte = new String(line, UTF_8).chars().allMatch(c -> c < 0x800);
     return twoByte && charset.name().equals(GBK) && isValid(line, charset) ? charset : UTF_8;
   }
@@ -225,9 +223,9 @@ public final class ConfigFileCharsetDecoder {
   }
 
   /**
-   * Chooses between GBK and ISO-8859-1. Most ISO-8859-1 text is also valid GBK, but Chinese text
-   * has its non-ASCII bytes in pairs, both at or above 0xA1, and rarely has such a pair inside an
-   * ASCII word.
+   * Guesses whether a file that is not UTF-8 is GBK or ISO-8859-1. Validity alone cannot decide,
+   * because most ISO-8859-1 text is also valid GBK. The guess is GBK if the non-ASCII bytes look
+   * like Chinese characters: pairs of bytes at or above 0xA1 that are not inside an ASCII word.
    */
   private static Charset legacyCharset(List<byte[]> lines) {
     if (!Charset.isSupported(GBK)) {

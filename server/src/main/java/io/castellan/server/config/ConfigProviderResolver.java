@@ -90,9 +90,9 @@ public final class ConfigProviderResolver {
   }
 
   /**
-   * Returns the config providers for a dynamic broker config, which may define its own providers
-   * and otherwise uses those of server.properties. If server.properties restricts what providers
-   * may read, only the providers defined there are allowed, since others could bypass the
+   * Returns the config providers for a dynamic broker config. A dynamic config can use the
+   * providers in server.properties and define its own. If server.properties restricts what
+   * providers may read, dynamic provider definitions are ignored, because they could bypass the
    * restriction.
    *
    * @param stored all entries of one dynamic config (per-broker or cluster-wide)
@@ -156,8 +156,8 @@ public final class ConfigProviderResolver {
   }
 
   /**
-   * Returns whether a key defines a provider. Such keys contain the provider's name, so no key
-   * table lists them.
+   * Returns whether a key starts with {@code config.providers.} and so defines a config provider.
+   * Such keys contain a name chosen by the operator, so they have no predefined definition.
    */
   static boolean isProviderDefinitionKey(String key) {
     return key.startsWith(PROVIDERS_KEY + ".");

@@ -70,12 +70,15 @@ public final class ConfigTable {
     return key;
   }
 
-  /** Returns all key names in table order. */
+  /** Returns the names of all config keys, in the order of the resource file that defines them. */
   public Collection<String> names() {
     return Collections.unmodifiableSet(lines.keySet());
   }
 
-  /** Returns all keys in table order. */
+  /**
+   * Returns the definitions of all config keys, in the order of the resource file that defines
+   * them.
+   */
   public List<ConfigKey> keys() {
     return lines.keySet().stream().map(this::get).toList();
   }

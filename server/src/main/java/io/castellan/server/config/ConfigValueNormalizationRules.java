@@ -22,15 +22,15 @@ enum ConfigValueNormalizationRules {
    */
   PATH_LIST,
   /**
-   * A name that must match what other programs see, such as {@code broker.rack}. Comments and
-   * quotes are stripped, but the bytes are decoded as ISO-8859-1, as in Apache Kafka and Apache
-   * ZooKeeper.
+   * The syntax of names such as {@code broker.rack}, which must be read exactly as Apache Kafka and
+   * Apache ZooKeeper read them. The bytes are therefore decoded as ISO-8859-1. Comments and quotes
+   * are stripped.
    */
   LABEL,
   /**
-   * A list of principals, such as {@code super.users}. It is parsed like {@link #LABEL}, but
-   * full-width colons and semicolons are accepted as separators. A value that contains an X.500
-   * distinguished name is taken verbatim.
+   * The syntax of a list of principals, such as {@code super.users}. Comments and quotes are
+   * stripped as for {@link #LABEL}, and full-width Unicode colons and semicolons are accepted as
+   * separators. A value that contains an X.500 distinguished name is taken verbatim.
    */
   PRINCIPALS,
   /**
@@ -56,8 +56,8 @@ enum ConfigValueNormalizationRules {
       Set.of("dataDir", "dataLogDir", "dynamicConfigFile", "oraclePath", "metadata.log.dir");
 
   /**
-   * Authorizer and client config keys that have plain values but are not among the broker's config
-   * definitions.
+   * Authorizer and client config keys that are missing from the broker's config definitions, but
+   * whose values are parsed by the {@link #PLAIN} rules.
    */
   private static final Set<String> OTHER_PLAIN_KEYS =
       Set.of("allow.everyone.if.no.acl.found", "security.protocol", "sasl.mechanism");

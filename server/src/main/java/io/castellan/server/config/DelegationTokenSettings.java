@@ -27,7 +27,7 @@ public record DelegationTokenSettings(
         settings.getLong("delegation.token.expiry.check.interval.ms"));
   }
 
-  /** Omits the secret. */
+  /** Returns a description that does not contain the secret key. */
   @Override
   public String toString() {
     return "DelegationTokenSettings[maxLifetimeMs="

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param maxBytes maximum size of a Fetch response, except that the first batch is always returned
  * @param sessionSlots the number of cached fetch sessions (KIP-227)
- * @param backfillPercent the share of an event loop's time, 1 to 100, spent sending data from disk
- *     to lagging consumers while other consumers on that loop read recent data
+ * @param backfillPercent the percentage of an event loop's time, 1 to 100, that may go to sending
+ *     old data from disk to lagging consumers. It applies only while the same event loop also
+ *     serves caught-up consumers
  */
 public record FetchLimits(int maxBytes, int sessionSlots, int backfillPercent) {
   private static final String BACKFILL_PROPERTY = "castellan.backfill.percent";

@@ -7,8 +7,8 @@ import java.util.TreeSet;
  * The four-letter words that the server executes (ZOOKEEPER-2693), and their output format.
  *
  * @param texts the ZooKeeper release whose output is imitated ({@code castellan.4lw.texts})
- * @param all if true, all commands except those in {@code words} are allowed; otherwise only those
- *     are
+ * @param all true if {@code words} lists the forbidden commands, false if it lists the allowed
+ *     commands
  */
 public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> words) {
   private static final String WHITELIST = "zookeeper.4lw.commands.whitelist";

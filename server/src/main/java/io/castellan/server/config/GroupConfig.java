@@ -35,9 +35,10 @@ public final class GroupConfig {
   }
 
   /**
-   * Returns the value that a group config key inherits: the matching broker key's value if the
-   * operator set it, otherwise the group key's own default. The broker key's default is not used,
-   * because it follows Apache Kafka 3.9 while group defaults follow 4.x.
+   * Returns the value of a group config key that the group does not override. This is the matching
+   * broker key's value if the operator set one, and otherwise the group key's default. The broker
+   * key's default is never used: broker defaults follow Apache Kafka 3.9, but group defaults must
+   * follow 4.x.
    */
   private static @Nullable String inherited(ConfigKey key, Settings broker) {
     return key.inherits().stream().anyMatch(broker::isSet)

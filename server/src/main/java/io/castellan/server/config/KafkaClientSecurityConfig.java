@@ -84,7 +84,7 @@ public record KafkaClientSecurityConfig(
         keys.textOrEmpty("sasl.kerberos.service.name"));
   }
 
-  /** Omits the secrets. */
+  /** Returns a description that contains no secrets. */
   @Override
   public String toString() {
     return "KafkaClientSecurityConfig[" + tls + ", " + mechanism + "]";

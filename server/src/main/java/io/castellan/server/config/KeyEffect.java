@@ -1,8 +1,8 @@
 package io.castellan.server.config;
 
 /**
- * Classifies an Apache Kafka or Apache ZooKeeper config key: one constant means that Castellan
- * supports the key, and each of the others is a reason why the key has no effect.
+ * Whether Castellan supports an Apache Kafka or Apache ZooKeeper config key, and if not, why the
+ * key has no effect.
  */
 public enum KeyEffect {
   /** The key has the same effect as in Apache Kafka or Apache ZooKeeper. */
@@ -46,8 +46,9 @@ public enum KeyEffect {
   /** The key configures a share group feature that Castellan does not support. */
   GROUP_PROTOCOLS("this share group feature is not supported"),
   /**
-   * The key sets the sample windows for throttling replica moves between log directories. Castellan
-   * throttles these moves without sample windows.
+   * The key sets the number or length of rate measurement windows for throttling replica moves
+   * between log directories. It has no effect, because Castellan's throttle does not use such
+   * windows.
    */
   QUOTAS("moves between log directories are throttled without sample windows"),
   /**

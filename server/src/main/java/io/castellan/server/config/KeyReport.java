@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record KeyReport(
     Map<KeyEffect, List<String>> withoutEffect, List<String> unknown, List<String> warnings) {
-  /** Creates a report with no file warnings. */
+  /**
+   * Creates a report of ignored and unknown config keys that has no warnings about the config file
+   * itself.
+   */
   public KeyReport(Map<KeyEffect, List<String>> withoutEffect, List<String> unknown) {
     this(withoutEffect, unknown, List.of());
   }

@@ -16,9 +16,11 @@ import java.util.regex.Pattern;
 
 /**
  * A lenient parser for Java properties syntax. An ASCII file in standard syntax gives the same
- * result as {@link java.util.Properties}. In addition, a key may follow {@code export}, whitespace
- * may include no-break spaces, the separator may be full-width, and a value may have quotes and a
- * trailing comment if its {@link ConfigValueNormalizationRules} allows.
+ * result as {@link java.util.Properties}.
+ *
+ * <p>The parser also accepts the shell keyword {@code export} before a key, no-break spaces, and
+ * full-width Unicode separators. A value may have quotes and a trailing comment if the {@link
+ * ConfigValueNormalizationRules} of its key allow that.
  */
 final class LenientPropertiesParser {
   private static final String EXPORT = "export";
@@ -41,7 +43,7 @@ final class LenientPropertiesParser {
       int lastLine,
       String escaped,
       Set<String> extensions) {
-    /** Omits the value, which may be a password. */
+    /** Returns a description without the value, which may be a password. */
     @Override
     public String toString() {
       return "line " + line + ": " + key;
@@ -59,8 +61,8 @@ final class LenientPropertiesParser {
   private final String text;
 
   /**
-   * The position in {@link #text} at which each of the property's lines ends, after continuation
-   * lines have been joined.
+   * For each line of a multi-line property, the position in the joined {@link #text} where that
+   * line ends.
    */
   private final List<Integer> lineEnds = new ArrayList<>();
 
@@ -168,9 +170,9 @@ final class LenientPropertiesParser {
       skipBlanks();
       toHalfWidthAndRecord(text.charAt(position++));
     }
-    // A no-break space after the "=" is kept in a password or other verbatim value, because it
-    // could be part of the value. The exception is a line that also has non-ASCII whitespace right
-    // after the key, which suggests that both spaces are just padding.
+    // In a password or other verbatim value, keep a no-break space after the "=", because it could
+    // be part of the value. But if non-ASCII whitespace also follows the key, treat the whitespace
+    // on both sides of the "=" as padding and skip it.
     boolean nonAsciiAfterKey = keyEnd < text.length() && text.charAt(keyEnd) >= 0x80;
     if (!syntax.isVerbatim() || (nonAsciiAfterKey && isBlank(text.charAt(keyEnd)))) {
       skipBlanks();
@@ -244,9 +246,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Trims trailing whitespace from a value if a comment follows it or the whitespace includes a
-   * non-ASCII space. Other trailing whitespace is kept, as in Apache Kafka and Apache ZooKeeper,
-   * until the value is converted to its type.
+   * Trims a value's trailing whitespace if a comment follows, or if the whitespace includes a
+   * non-ASCII space. Otherwise the whitespace is kept, as in Apache Kafka and Apache ZooKeeper.
    */
   private void trimEnd(StringBuilder value, boolean beforeComment) {
     int end = value.length();
@@ -303,8 +304,8 @@ final class LenientPropertiesParser {
   }
 
   private String asApacheReads(String part) {
-    // Apache Kafka and Apache ZooKeeper decode the file as ISO-8859-1, which gives different text
-    // only if the entry contains non-ASCII characters.
+    // Apache Kafka and Apache ZooKeeper decode the file as ISO-8859-1. ASCII text is the same in
+    // that charset, so decode the entry again only if it has non-ASCII characters.
     for (int i = firstLine; i < firstLine + lineEnds.size(); i++) {
       Line line = lines.get(i);
       if (!isAscii(line.text())) {
@@ -315,8 +316,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Returns how many lines of the file the current property occupies, up to the given position. The
-   * position is an index into the property's text after its continuation lines have been joined.
+   * Returns the number of physical lines that a multi-line property spans from its start to the
+   * given position in its joined text.
    */
   private int linesUpTo(int at) {
     int count = 1;

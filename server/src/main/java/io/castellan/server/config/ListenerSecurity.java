@@ -37,7 +37,7 @@ public record ListenerSecurity(
       Map<String, Long> maxSessionMs,
       int failureDelayMs,
       int maxTokenBytes) {
-    /** Omits the secrets. */
+    /** Returns a description that contains no secrets. */
     @Override
     public String toString() {
       return "Sasl" + mechanisms;

@@ -167,7 +167,10 @@ public final class Settings {
     return value;
   }
 
-  /** Lists only the configured keys, because the values may include passwords. */
+  /**
+   * Returns a description with the names of the configured keys but not their values, which may
+   * include passwords.
+   */
   @Override
   public String toString() {
     return "Settings" + originals.keySet();

@@ -16,9 +16,9 @@ public record ShareGroupSettings(boolean served, int maxSize, int maxSessions) {
   static ShareGroupSettings of(Settings settings) {
     GroupConfigBounds.checkInherited("share.", settings);
     return new ShareGroupSettings(
-        // Apache Kafka 4.x enables share groups even if group.coordinator.rebalance.protocols does
-        // not list "share"; the default value does not list it. Castellan disables share groups
-        // only if the value is exactly "classic".
+        // Share groups are disabled only if group.coordinator.rebalance.protocols is exactly
+        // "classic". The list need not contain "share": Apache Kafka 4.x does not require that
+        // either, and its default list omits it.
         !settings.isSet(PROTOCOLS) || !settings.getList(PROTOCOLS).equals(List.of("classic")),
         settings.getInt("group.share.max.size"),
         settings.getInt("group.share.max.share.sessions"));

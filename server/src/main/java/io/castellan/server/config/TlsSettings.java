@@ -74,9 +74,9 @@ public record TlsSettings(
    */
   public record Names(boolean ofServers, boolean ofClients, boolean lookedUp, NameRules rules) {
     /**
-     * Creates a hostname verification config that uses the JDK's matching rules. If reverse DNS
-     * lookups are enabled, it uses ZooKeeper's rules instead, because the JDK does not support
-     * them.
+     * Creates a hostname verification config with default matching rules. These are the JDK's rules
+     * without reverse DNS lookups, and ZooKeeper's rules with them, because the JDK cannot do such
+     * lookups.
      */
     public Names(boolean ofServers, boolean ofClients, boolean lookedUp) {
       this(ofServers, ofClients, lookedUp, lookedUp ? NameRules.ZOOKEEPER_LENIENT : NameRules.JDK);
@@ -85,7 +85,10 @@ public record TlsSettings(
 
   /** How a certificate is matched against a host. */
   public enum NameRules {
-    /** The JDK's HTTPS check, as in Apache Kafka and in Apache ZooKeeper's FIPS mode. */
+    /**
+     * The JDK's hostname verification for HTTPS. Apache Kafka uses it, and so does Apache ZooKeeper
+     * in FIPS mode.
+     */
     JDK,
     /**
      * Apache ZooKeeper's own hostname verification. A certificate may match either the host name or
@@ -94,9 +97,9 @@ public record TlsSettings(
      */
     ZOOKEEPER,
     /**
-     * Like {@link #ZOOKEEPER}, but the common name is ignored only if the certificate has DNS
-     * subject alternative names, as in the JDK. This accepts every certificate that ZooKeeper 3.8
-     * or 3.9 accepts by default.
+     * A more lenient variant of Apache ZooKeeper's hostname verification ({@link #ZOOKEEPER}). Like
+     * the JDK, it checks the common name whenever the certificate has no DNS subject alternative
+     * names. It accepts every certificate that ZooKeeper 3.8 or 3.9 accepts by default.
      */
     ZOOKEEPER_LENIENT
   }
@@ -115,7 +118,7 @@ public record TlsSettings(
       String keyManager,
       String trustManager,
       String secureRandom) {
-    /** The algorithms used when none are configured. */
+    /** The JCA algorithms used for TLS when none are configured. */
     public static final Algorithms DEFAULT = new Algorithms("TLS", "", "PKIX", "PKIX", "");
   }
 

@@ -27,7 +27,7 @@ public record TlsStore(
     return !location.isEmpty() || !pem.isEmpty();
   }
 
-  /** Omits the secrets. */
+  /** Returns a description that contains no passwords or private keys. */
   @Override
   public String toString() {
     return "TlsStore[" + key + ", location=" + location + ", type=" + type + "]";

@@ -37,7 +37,7 @@ public record ZooAuth(
    * @param superDigest {@code name:digest} of the super user, or empty; this value is secret
    */
   public record Digest(boolean enabled, String algorithm, String superDigest) {
-    /** Omits the secret. */
+    /** Returns a description that does not contain the super user's digest. */
     @Override
     public String toString() {
       return "Digest[enabled="

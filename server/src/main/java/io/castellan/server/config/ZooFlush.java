@@ -5,8 +5,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The group commit config of the transaction log, which lets several writes share one fsync.
  *
- * @param delayMs how long after an fsync the next one may be delayed; 0 lets the server decide
- * @param pollMs the delay ends if no write arrives for this long
+ * @param delayMs the maximum time to delay an fsync, counted from the previous fsync; 0 lets the
+ *     server decide
+ * @param pollMs how long to wait for another write before fsyncing without further delay
  * @param maxCount the batch size at which the fsync is no longer delayed
  */
 public record ZooFlush(long delayMs, long pollMs, int maxCount) {

@@ -20,9 +20,9 @@ public record ZooLimits(
     int maxRecordExtraBytes,
     int sessionlessTimeoutMs,
     ZooThrottle throttle) {
-  // The minimum for jute.maxbuffer.extrasize; a lower value is raised to it. That setting lets a
-  // transaction log record be larger than the request that caused it (ZOOKEEPER-1513). It defaults
-  // to jute.maxbuffer, as in Apache ZooKeeper.
+  // The minimum value of jute.maxbuffer.extrasize; lower values are raised to this minimum. That
+  // property sets how much larger than jute.maxbuffer a transaction log record may be
+  // (ZOOKEEPER-1513).
   private static final int MIN_EXTRA_BYTES = 1024;
 
   static ZooLimits of(Settings settings) {

@@ -24,7 +24,10 @@ public record ZooQuorumSasl(
     @Nullable String jaasFile) {
   private static final String PREFIX = "quorum.auth.";
 
-  /** Returns the config, or null if quorum SASL is disabled. */
+  /**
+   * Reads the SASL config for connections between ensemble servers. Returns null if quorum SASL is
+   * disabled.
+   */
   static @Nullable ZooQuorumSasl of(Settings settings) {
     boolean proves = settings.getBoolean(PREFIX + "learnerRequireSasl");
     boolean requires = settings.getBoolean(PREFIX + "serverRequireSasl");

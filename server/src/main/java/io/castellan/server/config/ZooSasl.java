@@ -49,7 +49,7 @@ public record ZooSasl(
         settings.getBoolean("zookeeper.allowSaslFailedClients"));
   }
 
-  /** Omits the secret. */
+  /** Returns a description that does not contain the super user's password. */
   @Override
   public String toString() {
     return "ZooSasl[schemeServed="

@@ -54,8 +54,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /**
    * The number of bytes passed to the HTTP codec at a time, except while a request body is being
-   * read. The codec allows at most 128 pipelined requests, and a chunk this small cannot contain
-   * that many.
+   * read. It is small enough that one chunk cannot exceed the codec's limit of 128 pipelined
+   * requests.
    */
   private static final int HEAD_CHUNK_BYTES = 512;
 
@@ -195,7 +195,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void afterChunk(HttpBodyConsumer consumer, boolean last) {
     storing = false;
     if (body != consumer) {
-      // The connection has closed, or the response was sent before the request body ended.
+      // Stop delivering the request body: either the connection has closed, or the response has
+      // already been sent.
       return;
     }
     if (last) {

@@ -50,8 +50,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void exportPrefixedLogDirsLineIsIgnoredIfLogDirPropertyPointsToExistingBrokerData()
-      throws IOException {
+  void ignoresLogDirsLineWithShellExportWhenLogDirAlreadyHoldsBrokerData() throws IOException {
     brokerData("fallback", 1, "c");
 
     for (String hidden : List.of("\ufefflog.dirs=", "export log.dirs=", "log.dirs＝")) {
@@ -63,8 +62,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void exportPrefixedLogDirsLineIsUsedIfLogDirPropertyPointsToAnotherBrokersData()
-      throws IOException {
+  void prefersLogDirsLineWithShellExportWhenLogDirBelongsToAnotherBroker() throws IOException {
     brokerData("fallback", 1, "c");
     String hidden = "export log.dirs=@/data\nlog.dir=@/fallback\n";
     List<Path> intended = List.of(dir.resolve("data"));
@@ -76,7 +74,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void brokerIdPrecededByByteOrderMarkYieldsToGeneratedIdInMetaProperties() throws IOException {
+  void usesGeneratedIdFromMetaPropertiesIfBrokerIdLineStartsWithByteOrderMark() throws IOException {
     String text = "\ufeffbroker.id=7\nlog.dirs=@/data\n" + CONNECT;
     assertEquals(7, broker(text).identity().brokerId());
     brokerData("data", 7, "c");
@@ -100,7 +98,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void chrootIsParsedBothWithAndWithoutItsTrailingComment() throws IOException {
+  void stripsInlineCommentFromChrootButKeepsUnstrippedChrootAsFallback() throws IOException {
     BrokerConfig config = broker("zookeeper.connect=a:2181/kafka  # our zk\n");
 
     assertEquals("/kafka", config.zooKeeper().chroot());
@@ -111,7 +109,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void pathInZooKeeperConnectCommentCanBeChrootOnlyIfApacheKafkaWouldUseIt() throws IOException {
+  void detectsWhenApacheKafkaWouldReadChrootFromInlineComment() throws IOException {
     for (String connect :
         List.of("a:2181 # not /old", "a:2181 # was b:2181/old", "a:2181,b:2181 # not /old")) {
       assertNull(broker("zookeeper.connect=" + connect).withLiteralChroot(), connect);
@@ -160,7 +158,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void dataLogDirPrecededByByteOrderMarkIsIgnoredIfTxnLogsAreInDataDir() throws IOException {
+  void ignoresDataLogDirLineWithByteOrderMarkIfDataDirAlreadyHoldsTxnLogs() throws IOException {
     String text = "\ufeffdataLogDir=@/log\nclientPort=1\ndataDir=@/zk\n";
     Path data = Files.createDirectories(dir.resolve("zk/version-2"));
     Files.createFile(data.resolve("snapshot.0"));

@@ -89,7 +89,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void onlySupportedBrokerPropertiesAffectParsedConfig() {
+  void brokerPropertyChangesParsedConfigOnlyIfDeclaredAsSupported() {
     Map<String, String> base = new TreeMap<>(MINIMAL);
     base.put("zookeeper.connection.timeout.ms", "5");
     // The other password.encoder keys apply only if a secret is set.
@@ -121,9 +121,9 @@ class BrokerConfigTest {
   }
 
   /**
-   * Returns whether the given properties change the parsed config from the baseline. For group and
-   * algorithm properties, a validation error also counts as a change, because it proves that the
-   * property is read.
+   * Returns whether the given properties produce a parsed config that differs from the baseline.
+   * For the {@code group.*} and {@code *.algorithm} properties, a validation error also counts,
+   * because it proves that the property is read.
    */
   private static boolean changesConfig(BrokerConfig baseline, Map<String, String> entries) {
     try {

@@ -21,7 +21,7 @@ class BrokerSocketConfigTest {
   }
 
   @Test
-  void listenBacklogDefaultsToOsValue() {
+  void listenBacklogDefaultsToOperatingSystemDefault() {
     Map<String, String> entries = new TreeMap<>(MINIMAL);
     assertEquals(-1, BrokerConfig.of(entries).sockets().backlog());
 

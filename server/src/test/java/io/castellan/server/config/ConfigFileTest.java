@@ -73,7 +73,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void encodingAndSyntaxVariantsOfZooKeeperConfigFilesGiveSameConfig() throws IOException {
+  void zooCfgParsesToSameConfigInEverySupportedEncodingAndSyntax() throws IOException {
     Path dynamic = dir.resolve("zoo.cfg.dynamic");
     String servers = "server.1=a:1:2;2181\nserver.2=b:1:2:observer;b:2182\n";
     String text =
@@ -115,7 +115,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void decodesPathInEncodingOfFile() {
+  void decodesNonAsciiDataDirWithCharsetOfConfigFile() {
     for (Charset charset : List.of(UTF_8, GBK, UTF_16LE)) {
       assertEquals("/数据：一/目录", value("dataDir=/数据：一/目录\n".getBytes(charset)), charset.name());
     }
@@ -156,7 +156,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void stripsCommentsFromRackAndSuperUsers() throws IOException {
+  void stripsInlineCommentsFromBrokerRackAndSuperUsersValues() throws IOException {
     String text = BROKER + "broker.rack=r1 # left\nsuper.users=User:a;User:b # admins\n";
     Map<String, String> values = broker(text.getBytes(UTF_8)).settings().originals();
 

@@ -118,7 +118,7 @@ class ConfigKeyDefinitionsTest {
   }
 
   @Test
-  void rejectsNonFiniteValuesOutsideRange() {
+  void rejectsInfinityAndNaNForConfigWithBoundedRange() {
     String key = "log.cleaner.min.cleanable.ratio";
     String suffix = " for configuration " + key + ": Value must be ";
     assertRejected(key, "Infinity", "Invalid value Infinity" + suffix + "no more than 1");

@@ -22,7 +22,7 @@ class ConfigPropertyDocsTest {
   private final StringBuilder page = new StringBuilder();
 
   @Test
-  void manualListsSameConfigPropertiesAsTheirDefinitions() throws IOException {
+  void configDocumentationMatchesConfigKeyDefinitions() throws IOException {
     page.append(
         """
         # Configuration keys

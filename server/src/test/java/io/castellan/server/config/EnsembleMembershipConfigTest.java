@@ -67,7 +67,7 @@ class EnsembleMembershipConfigTest {
   }
 
   @Test
-  void rejectsNonMembershipKeysAndInvalidVersion() {
+  void rejectsKeysUnrelatedToMembershipAndNonNumericConfigVersion() {
     assertEquals(
         "Unrecognised parameter: dataDir",
         assertThrows(ConfigException.class, () -> Membership.parse("dataDir=/a")).getMessage());

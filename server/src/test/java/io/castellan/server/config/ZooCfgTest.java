@@ -38,8 +38,8 @@ class ZooCfgTest {
           "zookeeper.electionPortBindRetry");
 
   /**
-   * The zoo.cfg entries that turn on optional features, without which the other properties of those
-   * features would have no effect.
+   * The zoo.cfg entries that enable optional features such as SASL and TLS. The test needs them,
+   * because the properties of a disabled feature have no effect.
    */
   private static final Map<String, String> PREREQUISITES =
       Map.ofEntries(
@@ -55,8 +55,8 @@ class ZooCfgTest {
           Map.entry("quorum.auth.learnerRequireSasl", "true"));
 
   /**
-   * The keys for which the test cannot set a non-default value, because it would be rejected in
-   * combination with {@link #PREREQUISITES}.
+   * The zoo.cfg keys whose non-default value is rejected in the test's base config ({@link
+   * #PREREQUISITES}).
    */
   private static final Set<String> SINGLE_VALUE_KEYS =
       Set.of(
@@ -92,7 +92,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void onlySupportedZooCfgPropertiesAffectParsedConfig() {
+  void zooCfgPropertyChangesParsedConfigOnlyIfDeclaredAsSupported() {
     ZooCfg before = with(PREREQUISITES);
     List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
@@ -126,7 +126,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void everyEnsemblePropertyInZooCfgAffectsParsedConfig(@TempDir Path dir) throws Exception {
+  void noQuorumPropertyInZooCfgIsSilentlyIgnored(@TempDir Path dir) throws Exception {
     Files.writeString(dir.resolve("myid"), "2\n");
     Map<String, String> member =
         Map.of(

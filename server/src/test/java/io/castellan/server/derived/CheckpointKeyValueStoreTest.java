@@ -105,7 +105,7 @@ class CheckpointKeyValueStoreTest {
   }
 
   @Test
-  void failedCommitDoesNotMarkStoreAsFullyCommitted() {
+  void failedCommitLeavesNoCommitMarkerFile() {
     Path file = directory.resolve("store");
     try (CheckpointKeyValueStore store = CheckpointKeyValueStoreFactory.open(file)) {
       store.map("m").put(bytes("a"), bytes("1"));

@@ -4,10 +4,11 @@ import io.castellan.server.config.ListenerConfigView;
 import io.castellan.server.config.Settings;
 
 /**
- * What a dynamic key store update may change in a listener's certificate (KIP-978).
+ * The certificate fields that a dynamic key store update is allowed to change (KIP-978).
  *
- * @param subject {@code ssl.allow.dn.changes}
- * @param alternativeNames {@code ssl.allow.san.changes}; names may always be added
+ * @param subject whether the subject may change ({@code ssl.allow.dn.changes})
+ * @param alternativeNames whether subject alternative names may be removed or changed ({@code
+ *     ssl.allow.san.changes}); adding names is always allowed
  */
 public record AllowedCertificateChanges(boolean subject, boolean alternativeNames) {
   /**

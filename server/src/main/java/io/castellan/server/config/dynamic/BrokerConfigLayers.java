@@ -129,8 +129,9 @@ public final class BrokerConfigLayers {
 
   /**
    * Checks that this broker can resolve every dynamic {@code log.*} value that comes from a config
-   * provider. Such a value was validated only when it was set, and only by one broker. Skipping an
-   * unresolvable value would apply a default that could delete records.
+   * provider. Only the broker that accepted the value has validated it, so it may be unresolvable
+   * here. Falling back to the default instead, for example the default retention, could delete
+   * records.
    *
    * @param stored all entries of one dynamic config (per-broker or cluster-wide)
    * @param overridden keys that a higher-precedence config overrides, which are not checked

@@ -142,7 +142,10 @@ public record ConfigDescription(
     return all;
   }
 
-  /** Describes only the cluster-wide dynamic defaults. */
+  /**
+   * Returns the DescribeConfigs entries for the cluster-wide dynamic broker defaults, without
+   * values from other sources.
+   */
   public static List<ConfigDescription> ofBrokerDefaults(BrokerConfigLayers layers) {
     List<ConfigDescription> all = new ArrayList<>();
     for (Map.Entry<String, String> entry : layers.dynamicDefault().entrySet()) {
@@ -200,9 +203,10 @@ public record ConfigDescription(
 
   /**
    * Returns the DescribeConfigs synonyms of a broker config key: the values of the key and of its
-   * alternative names, from each config source. As in Apache Kafka, values under an alternative
-   * name are left out until a value under the key's own name has been listed. For example, {@code
-   * retention.ms} has no synonyms if only {@code log.retention.hours} is set.
+   * alternative names, from each config source. As in Apache Kafka, the list starts with the first
+   * value found under the key's own name; any earlier value under an alternative name is skipped.
+   * For example, {@code log.retention.ms} has no synonyms if only {@code log.retention.hours} is
+   * set.
    */
   private static List<Synonym> synonyms(String name, BrokerConfigLayers layers) {
     List<String> group = synonymGroup(name);

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Applies Apache Kafka's rules for dynamic updates that depend on the current value or on another
- * key. They also apply to keys that have no effect in Castellan, because Apache brokers in the same
- * cluster read the same values.
+ * Validates the dynamic config updates whose limits depend on the key's current value or on another
+ * key, using Apache Kafka's rules. Keys that have no effect in Castellan are validated too, because
+ * Apache Kafka brokers in the same cluster read the same values.
  */
 public final class DynamicConfigUpdateValidator {
   private static final List<String> THREAD_COUNTS =

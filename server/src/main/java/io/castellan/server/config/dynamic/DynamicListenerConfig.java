@@ -134,9 +134,10 @@ public final class DynamicListenerConfig {
   }
 
   /**
-   * Rejects an update that changes the listener addresses together with a running listener's other
-   * config. The addresses would change immediately, but the other config only at the next restart.
-   * Key stores and limits are exempt, because they also change immediately.
+   * Rejects an update that changes both the listener addresses and other settings of an open
+   * listener. Such an update would be only half applied, because the other settings take effect
+   * only after a restart. Key store and limit settings may be included, because they take effect
+   * immediately.
    */
   private static void checkKeys(
       String listener, Map<String, String> before, Map<String, String> after) {

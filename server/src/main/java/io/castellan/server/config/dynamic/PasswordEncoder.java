@@ -159,8 +159,8 @@ record PasswordEncoder(
           parameters);
       String password =
           new String(decrypting.doFinal(bytes(parts, "encryptedPassword")), StandardCharsets.UTF_8);
-      // Check the length as well, because about 1 in 256 decryptions with the wrong secret still
-      // has valid padding.
+      // Check the decrypted password's length against the stored length, because about 1 in 256
+      // decryptions with the wrong secret still has valid padding.
       return password.length() == number(parts, "passwordLength") ? password : null;
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       return null;

@@ -23,8 +23,8 @@ public final class AutoTopicCreationManager {
   private static final Logger log = LoggerFactory.getLogger(AutoTopicCreationManager.class);
 
   /**
-   * The maximum number of topic creations in flight. Also limits the set of topics whose creation
-   * failure has already been logged.
+   * The maximum number of topic creations in flight. It is also the maximum number of failed topics
+   * that are remembered to avoid logging a failure twice.
    */
   private static final int MAX_TOPICS = 1000;
 
@@ -143,8 +143,8 @@ public final class AutoTopicCreationManager {
   }
 
   /**
-   * Returns the spec of the share state topic. It is never compacted, because its records build on
-   * earlier ones.
+   * Returns the settings for creating {@code __share_group_state}. The topic is not compacted,
+   * because a state update record is meaningful only together with the earlier records.
    */
   private ValidatedNewTopic.Spec shareStateTopicSpec() {
     ShareStateSettings state = config.shareState();

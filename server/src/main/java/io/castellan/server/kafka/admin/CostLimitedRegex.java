@@ -20,16 +20,16 @@ public final class CostLimitedRegex {
   private static final int MAX_GROUPS = 200;
 
   /**
-   * The maximum number of optional repetitions in a regex. It equals the maximum length of a topic
-   * name, so that {@code .{0,249}} is still allowed.
+   * The maximum number of optional repetitions in a regex; for example, {@code a{2,5}} has three.
+   * The limit equals the maximum length of a topic name, so that {@code .{0,249}} is allowed.
    */
   private static final int MAX_OPTIONAL_REPETITIONS = 249;
 
   private final Pattern pattern;
 
   /**
-   * Whether a match overflowed the stack, after which matching is no longer attempted. Volatile
-   * because lanes share the pattern.
+   * Whether matching this regex has ever overflowed the stack. If so, the regex matches nothing
+   * from then on. Volatile because several lanes use the same regex.
    */
   private volatile boolean stackOverflowed;
 

@@ -24,9 +24,9 @@ import java.util.TreeMap;
  */
 public final class ReplicaPlacement {
   /**
-   * The maximum number of partitions assigned at once, so that a tiny request cannot exhaust the
-   * heap. The limit rejects no request that could succeed, because the znode of a topic this large
-   * would exceed ZooKeeper's 1 MiB limit (jute.maxbuffer).
+   * The maximum number of partitions that one call assigns replicas to, so that a tiny request
+   * cannot exhaust the heap. A topic with more partitions could not be created anyway, because its
+   * znode would exceed ZooKeeper's 1 MiB limit (jute.maxbuffer).
    */
   static final int MAX_PARTITIONS = 100_000;
 
@@ -137,7 +137,8 @@ public final class ReplicaPlacement {
   }
 
   /**
-   * Orders brokers by alternating racks if all have a rack, and otherwise by ID with racks ignored.
+   * Orders the brokers so that their racks alternate. If any broker has no rack, ignores racks and
+   * orders the brokers by ID.
    */
   private static List<BrokerImage> orderBrokers(Collection<BrokerImage> brokers) {
     List<BrokerImage> byId =

@@ -50,8 +50,8 @@ public final class StreamsInternalTopicCreator {
     for (ValidatedNewTopic.Spec spec : specs) {
       if (partitions > 0
           && partitions + spec.partitions() > KafkaRequestResourceLimits.get().maxNewPartitions()) {
-        // This call has reached the limit on new partitions. The Streams application's next
-        // heartbeat triggers the creation of the remaining topics.
+        // Creating this topic too would exceed the limit on new partitions per request. The Streams
+        // application's next heartbeat triggers the creation of the remaining topics.
         return;
       }
       if (attempts.putIfAbsent(spec.name(), new Attempt(IN_FLIGHT, "")) != null) {

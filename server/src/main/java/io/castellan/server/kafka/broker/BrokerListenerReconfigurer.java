@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies dynamic listener config (KIP-226) in this order: security, bound addresses, then the
- * broker's registration, from which the controller, other brokers and clients learn the change. The
- * connections of removed listeners are closed last.
+ * Applies dynamic listener config (KIP-226). It first updates the security config, then binds the
+ * new addresses, and then updates the broker's registration in ZooKeeper, which announces the
+ * change. The connections of removed listeners are closed last.
  *
  * <p>Owned by a lane that may block on disk and DNS. {@link #check} can be called from any thread
  * that may block.

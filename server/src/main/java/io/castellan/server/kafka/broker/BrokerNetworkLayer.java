@@ -26,8 +26,11 @@ import java.io.IOException;
 
 /**
  * The broker's network layer: event loops, listeners, client quotas and connections to other
- * brokers. The ports are bound at once, so that early clients wait instead of being refused, but
- * nothing is read until {@link #accept}, and client requests are held until {@link #open}.
+ * brokers.
+ *
+ * <p>The ports are bound early in startup, so that clients wait instead of being refused.
+ * Connections are read only after {@link #accept} is called. Client requests are handled only after
+ * {@link #open} is called.
  */
 final class BrokerNetworkLayer implements AutoCloseable {
   private final KafkaApiHandlerRegistry apiTable = new KafkaApiHandlerRegistry();
@@ -126,7 +129,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
   /**
    * Applies the listener config that is stored in ZooKeeper for this broker.
    *
-   * @return the object that applies later changes to it
+   * @return the reconfigurer that applies later changes of the listener config
    */
   BrokerListenerReconfigurer applyDynamicConfig(BrokerLifecycle lifecycle, Lane maintenanceLane)
       throws Exception {

@@ -35,8 +35,8 @@ record BrokerStorageLayer(
   static final int MAX_STORAGE_LANES = 8;
 
   /**
-   * The delay before deferred background disk writes start. It is long enough for the creation of a
-   * topic with a thousand partitions to finish first.
+   * How long non-urgent background disk writes are postponed, so that they do not slow down topic
+   * creation. The delay is long enough to create a topic with a thousand partitions.
    */
   private static final int DISK_WORK_DELAY_MS = 2_000;
 
@@ -76,8 +76,8 @@ record BrokerStorageLayer(
             replication.replicationContext(),
             mover,
             lifecycle.zkStores()::reportLogDirEvent);
-    // Resources close in reverse order, so every component that writes to the logs is registered
-    // after the log manager.
+    // Resources are closed in reverse order of registration. Register the log manager first, so
+    // that it is closed after every component that writes to the logs.
     runtime.addLogManager(logManager);
     runtime.add(replication);
     runtime.add(moverLane).start();

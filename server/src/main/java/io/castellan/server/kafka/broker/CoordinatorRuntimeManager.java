@@ -105,8 +105,8 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
   }
 
   /**
-   * Aborts any reads of coordinator checkpoint files that are in progress. The files are then
-   * closed by the last task on the maintenance lane.
+   * Aborts any running reads of coordinator checkpoint files, and queues the closing of these files
+   * on the maintenance lane.
    */
   @Override
   public void close() {

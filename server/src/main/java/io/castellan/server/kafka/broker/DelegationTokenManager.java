@@ -29,8 +29,8 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   private static final int SALT_BYTES = 16;
 
   /**
-   * The minimum iteration count that SCRAM allows, which is enough because a token's 64-byte secret
-   * cannot be guessed.
+   * The SCRAM iteration count for delegation tokens. It is the minimum that SCRAM allows, which is
+   * enough because a token's 64-byte secret cannot be guessed.
    */
   private static final int ITERATIONS = 4096;
 

@@ -84,7 +84,8 @@ final class DynamicBrokerConfig {
     checkExternalValues(clusterDefaults, perBroker);
     try {
       Settings initial = effectiveConfig(clusterDefaults, perBroker, problem -> {});
-      // Validate the log config here, because the log layer reads it next and cannot reject it.
+      // Validate the log config now. The logs are opened with it next, and that code cannot handle
+      // an invalid config.
       LogSettings.of(initial);
       effective = initial;
     } catch (ConfigException e) {

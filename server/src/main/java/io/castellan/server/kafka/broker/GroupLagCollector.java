@@ -50,7 +50,10 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private final PerBrokerClientCache<InterBrokerClient> clients;
   private final PartitionHighWatermarkLookup endOffsets;
 
-  /** Runs the parts of the lag computation that iterate over all committed offsets. */
+  /**
+   * The executor for the CPU-heavy steps of computing consumer lag, which iterate over all
+   * committed offsets.
+   */
   private final Executor worker = BlockingTaskThreadPools.cpu();
 
   /**

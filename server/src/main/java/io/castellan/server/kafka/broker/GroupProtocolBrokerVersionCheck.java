@@ -25,21 +25,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Allows new consumer, share and streams groups only while every broker that could become their
- * coordinator can read their records.
+ * Blocks the creation of consumer, share and streams groups while a broker older than Apache Kafka
+ * 3.4 could become their coordinator.
  *
- * <p>These groups store their records in {@code __consumer_offsets} next to the offsets of classic
- * groups. Apache Kafka skips unknown record types from 3.4 on. An older broker that becomes leader
- * of such a partition stops loading at the first unknown record, and classic groups lose the
- * offsets after it. Each live broker is therefore sent an ApiVersions request once per broker
- * epoch, and its last response still counts while it is down. Until every live broker and every
- * replica of that topic has responded, members of new groups get a retriable error. Existing groups
- * continue, since their records are already in the log.
+ * <p>These groups add new record types to {@code __consumer_offsets}. Brokers from 3.4 on skip
+ * unknown record types. An older broker stops loading the partition at the first unknown record, so
+ * classic groups would lose their later offset commits.
  *
- * <p>Share groups also require that the leaders of their data and state partitions support share
- * groups. Brokers that do not are logged once the cluster has share groups.
+ * <p>To learn its version, each live broker is sent one ApiVersions request per broker epoch. A
+ * broker that is down is judged by its last response. Members of new groups get a retriable error
+ * until every live broker and every replica of {@code __consumer_offsets} has responded. Existing
+ * groups are not blocked, because their records are already in the log.
  *
- * <p>Brokers are probed on this object's lane.
+ * <p>Share groups also need support from the leaders of their data and state partitions. Once the
+ * cluster has share groups, brokers without that support are logged.
+ *
+ * <p>The ApiVersions requests are sent from this object's lane.
  */
 final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GroupProtocolBrokerVersionCheck.class);

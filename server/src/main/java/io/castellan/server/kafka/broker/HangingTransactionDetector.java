@@ -60,8 +60,9 @@ final class HangingTransactionDetector {
   }
 
   /**
-   * Publishes the number of partitions in which the previous check found hanging transactions, then
-   * starts the next check. The previous check's asynchronous callbacks have run by now.
+   * Publishes the result of the previous check for hanging transactions (the number of affected
+   * partitions), and starts the next check. A check is asynchronous, so its result is collected
+   * only when the next one is due.
    */
   private void check() {
     partitionCount = (int) found.stream().map(HangingTransaction::partition).distinct().count();

@@ -217,7 +217,7 @@ public final class KafkaApis {
   private final Supplier<ClusterImage> image;
   private final ClusterMetadataLookup cluster;
 
-  /** Creates the object that registers the handlers. The broker's ID must already be known. */
+  /** Creates the registrar of the Kafka API handlers. The broker's ID must already be known. */
   public KafkaApis(
       KafkaApiHandlerRegistry registry, BrokerConfig config, BrokerLifecycle lifecycle) {
     this.registry = registry;

@@ -63,8 +63,8 @@ public final class KafkaBroker implements AutoCloseable {
   private final BrokerResourceManager runtime;
 
   /**
-   * The resources that are closed first when the broker stops. Controlled shutdown needs the
-   * listeners, so it runs before they are closed.
+   * The resources that are closed first when the broker stops, right after controlled shutdown.
+   * They include the listeners, which controlled shutdown still needs.
    */
   private final ReverseOrderResourceCloser serving = new ReverseOrderResourceCloser();
 
@@ -254,8 +254,8 @@ public final class KafkaBroker implements AutoCloseable {
         failed -> {
           lifecycle.zkStores().reportLogDirEvent();
           if (directories.online().isEmpty()) {
-            // During shutdown the maintenance lane has already stopped, so the onAllLogDirsFailed
-            // callback is not run.
+            // If the broker is already shutting down, the maintenance lane has stopped and does not
+            // run the onAllLogDirsFailed callback.
             runtime.maintenanceLane().execute(onAllLogDirsFailed);
           }
         });

@@ -19,9 +19,9 @@ final class LogConfigResolver {
   /**
    * A cached topic log config and the inputs that produced it.
    *
-   * @param topic null if all topics with the same overrides can share the entry. If an override is
-   *     invalid, the entry is restricted to this topic, so that the invalid value is logged for
-   *     each topic
+   * @param topic normally null, which lets all topics with the same overrides share this entry. It
+   *     is the topic's name if an override is invalid, so that every affected topic logs its own
+   *     warning
    */
   private record CacheEntry(
       @Nullable String topic, Map<String, String> overrides, Settings broker, TopicConfig config) {

@@ -30,9 +30,8 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
   private static final long BUDGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * The maximum time that one regex matching task counts toward the total time limit. A task that
-   * takes longer was probably paused, for example by garbage collection, so the excess is not
-   * counted.
+   * The maximum duration that is charged to a group's regex matching time limit for one executor
+   * task. A task that takes longer was probably paused, for example by garbage collection.
    */
   private static final long MAX_CHARGED_SLICE_NANOS = 10 * SLICE_NANOS;
 

@@ -114,10 +114,11 @@ final class ReplicationComponentFactory implements AutoCloseable {
   }
 
   /**
-   * Stops the replica fetchers, then hands leadership to other brokers. If this broker kept
-   * fetching, the new leaders would ask the controller to add it back to the ISR. While that
-   * request is pending, a leader waits for this broker before it commits records. If the request
-   * were lost, for example because the controller stops, commits could stall for {@code
+   * Stops the replica fetchers, then hands leadership to other brokers.
+   *
+   * <p>The fetchers stop first, so that the new leaders do not try to add this broker back to the
+   * ISR. While such an AlterPartition request is pending, the leader's high watermark waits for
+   * this broker. A lost request, for example when the controller stops, could stall it for {@code
    * replica.lag.time.max.ms}.
    *
    * @return see {@link BrokerLifecycle#controlledShutdown}

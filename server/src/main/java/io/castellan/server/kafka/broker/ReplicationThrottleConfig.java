@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * Reads the replication throttles that {@code kafka-reassign-partitions.sh --throttle} sets: a rate
  * in the broker config and the throttled replicas in the topic config. Thread-safe.
  *
- * <p>The tool lists all replicas of a topic in one value, and every fetch checks each lagging
- * partition, so the value is parsed once and cached until any topic config changes.
+ * <p>The list of throttled replicas can be long, and every fetch consults it for each lagging
+ * partition. It is therefore parsed once and cached until any topic config changes.
  */
 final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
   private static final String ALL = "*";

@@ -163,7 +163,10 @@ final class ShareGroupComponents implements AutoCloseable {
     return logEnds;
   }
 
-  /** Returns access to share group state, on this broker or another. */
+  /**
+   * Returns the persister that reads and writes share group state, whether the share coordinator is
+   * on this broker or on another.
+   */
   ShareStatePersister store() {
     return store;
   }

@@ -186,8 +186,8 @@ final class BrokerAndTopicWatcher {
 
   /**
    * Reads topics together with their configs, so that a topic's config is known before the topic
-   * becomes visible. Each config is published as soon as it is read, because publishing it later
-   * could overwrite a newer value.
+   * becomes visible. The configs are published as soon as they are read. If they waited for the
+   * topics, they could overwrite a config change that arrived in the meantime.
    */
   private void read(
       Set<String> names,

@@ -101,7 +101,7 @@ public final class ControllerElector {
         });
   }
 
-  /** Gives up the controller role before shutdown and stops running for it. */
+  /** Resigns as controller before shutdown, and stops taking part in controller elections. */
   public void resignForShutdown() {
     shuttingDown = true;
     if (elected) {

@@ -128,8 +128,8 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   }
 
   /**
-   * Returns whether a topic allows unclean election. As in Apache Kafka, the controller's own
-   * broker config is the default.
+   * Returns whether a topic allows unclean leader election. If the topic has no override, the
+   * config of the controller's own broker applies, as in Apache Kafka.
    */
   private boolean isUncleanElectionEnabled(String topic) {
     ClusterImage image = localBroker.image();

@@ -258,8 +258,8 @@ public final class ControllerStateMachineRunner
   }
 
   /**
-   * Notifies the state machine of the completed partition state writes. They are reported in one
-   * batch, because each notification rebuilds the metadata of whole topics.
+   * Passes the completed partition state writes to the controller state machine in one batch.
+   * Passing them one by one would rebuild the topic's whole metadata for each write.
    */
   private void drainWrittenStates() {
     Map<TopicPartition, Integer> versions = writtenVersions;

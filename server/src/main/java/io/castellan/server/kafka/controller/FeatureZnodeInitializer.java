@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares {@code /feature} when a controller starts (KIP-584). It creates the znode or rewrites it
- * in the format of the current protocol version, keeping the finalized levels. Below protocol
- * version 2.7 it marks features as disabled, which lets joining brokers recognize an old cluster.
+ * Prepares the {@code /feature} znode when a controller starts (KIP-584). The znode is created, or
+ * rewritten in the format of the configured inter-broker protocol version; finalized feature levels
+ * are kept. If that version is below 2.7, features are marked as disabled, so that joining brokers
+ * can recognize an old cluster.
  */
 final class FeatureZnodeInitializer {
   private static final Logger log = LoggerFactory.getLogger(FeatureZnodeInitializer.class);

@@ -37,8 +37,9 @@ public final class LocalBrokerChannel {
   private final ArrayDeque<PendingUpdate> pendingUpdates = new ArrayDeque<>();
 
   /**
-   * The results of LeaderAndIsr updates, which this broker's replicas add from their own lanes. The
-   * controller lane is woken once for all queued results instead of once for each.
+   * The queued results of the LeaderAndIsr updates that this broker's replicas have applied. Each
+   * replica adds its result from its own lane. The controller lane is woken once for the whole
+   * queue, not once per result.
    */
   private final Queue<ReplicaResult> results = new ConcurrentLinkedQueue<>();
 

@@ -42,8 +42,8 @@ class BrokerConfigLayersTest {
     assertEquals(7_200_000, retention(withProviders, Map.of("log.retention.ms", days), problems));
     assertEquals(7_200_000, retention(EMPTY_CONFIG, withDynamicProvider, problems));
     assertEquals(List.of(), problems);
-    // If no config provider is configured, the reference is skipped as an invalid value and the
-    // default retention applies.
+    // Without a config provider, the reference in log.retention.ms cannot be resolved. The value is
+    // skipped as invalid, so the default retention applies.
     assertEquals(604_800_000, retention(EMPTY_CONFIG, Map.of("log.retention.ms", days), problems));
     assertEquals(1, problems.size());
   }
@@ -71,11 +71,11 @@ class BrokerConfigLayersTest {
   }
 
   /**
-   * A validation error can quote any config value, including one that came from a config provider
-   * and is not being changed.
+   * A validation error may quote the value of any config key, even a key that the update does not
+   * change. It must not reveal a value that came from a config provider.
    */
   @Test
-  void errorMessageOmitsValuesIfNonPasswordConfigUsesConfigProvider() {
+  void errorMessageDoesNotRevealValuesThatMayComeFromConfigProvider() {
     ConfigException problem = new ConfigException("listeners: SECRET");
     Map<String, String> own = Map.of("listeners", "x");
     Map<String, String> withReference =

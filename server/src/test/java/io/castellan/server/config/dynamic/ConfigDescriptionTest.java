@@ -99,7 +99,7 @@ class ConfigDescriptionTest {
   }
 
   @Test
-  void brokerDefaultsListOnlyClusterWideDynamicKeys() {
+  void describingDefaultBrokerConfigListsOnlyKeysThatAreSetClusterWide() {
     BrokerConfigLayers layers =
         new BrokerConfigLayers(FILE, Map.of("compression.type", "gzip"), Map.of());
 

@@ -362,7 +362,7 @@ class AllApiVersionsTest {
   }
 
   @Test
-  void rejectsMemberIdTooLongToStore() throws IOException {
+  void rejectsJoinGroupWhoseGroupInstanceIdIsTooLong() throws IOException {
     JoinGroup.Request longest =
         new JoinGroup.Request(
             "g",

@@ -122,7 +122,8 @@ class GroupOffsetsAuthorizationTest {
   }
 
   private static ErrorCode createShareGroup(RawKafkaClient client) throws Exception {
-    client.sendAndReceive( // FindCoordinator creates the offsets topic.
+    // Send FindCoordinator first, because it makes the broker create __consumer_offsets.
+    client.sendAndReceive(
         FindCoordinator.Response.class,
         ApiKey.FIND_COORDINATOR,
         3,
@@ -137,7 +138,10 @@ class GroupOffsetsAuthorizationTest {
             .errorCode());
   }
 
-  /** Checks both the single-group and the batched form of the request. */
+  /**
+   * Asserts that an OffsetFetch with {@code requireStable} fails with the expected error, in both
+   * its single-group and its multi-group version.
+   */
   private static void assertStableOffsetFetchFails(RawKafkaClient client, ErrorCode expected)
       throws Exception {
     OffsetFetch.Response single =

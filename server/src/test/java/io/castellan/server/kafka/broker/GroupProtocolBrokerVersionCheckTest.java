@@ -83,7 +83,7 @@ class GroupProtocolBrokerVersionCheckTest {
   }
 
   @Test
-  void retriesProbeOfUnresponsiveBroker() throws Exception {
+  void retriesApiVersionsRequestWhenBrokerClosesConnection() throws Exception {
     setLiveBrokers(1, 7);
     peer.accept().close();
 
@@ -147,8 +147,8 @@ class GroupProtocolBrokerVersionCheckTest {
   }
 
   /**
-   * Closes the first ApiVersions probe, responds to the second, and waits until {@code
-   * checkNewGroup} returns the expected error code.
+   * Acts as the other broker: drops the first ApiVersions connection and responds on the second.
+   * Then waits until {@code checkNewGroup} returns the expected error code.
    */
   private void respondAndAwait(int updateMetadata, ErrorCode expected) throws Exception {
     assertEquals(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, drainAndCheckNewGroup());

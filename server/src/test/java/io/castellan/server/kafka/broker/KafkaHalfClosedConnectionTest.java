@@ -79,7 +79,7 @@ class KafkaHalfClosedConnectionTest {
 
   @ParameterizedTest
   @EnumSource
-  void respondsToCompleteFetchRequestsWhenClientHalfClosesMidRequest(HalfClosingClient client)
+  void earlierFetchesGetResponsesWhenClientHalfClosesInMiddleOfNextRequest(HalfClosingClient client)
       throws Exception {
     String topic = "fetch-" + client;
     create(topic);

@@ -54,8 +54,8 @@ class KafkaRequestLimitsTest {
   private static final String TOPIC = SampleKafkaRequests.TOPIC;
 
   /**
-   * The control plane APIs, which this test skips. Their request size limits cannot be lowered for
-   * testing, and their sample requests would fence the running controller.
+   * The control plane APIs, which this test skips. Their size limits cannot be lowered for testing,
+   * and sending this test's requests to them would fence the running controller.
    */
   private static final Set<ApiKey> CONTROL_PLANE =
       Set.of(
@@ -66,9 +66,9 @@ class KafkaRequestLimitsTest {
           ApiKey.CONTROLLED_SHUTDOWN);
 
   /**
-   * The APIs for which a large request may hit another limit (on response size or on the number of
-   * changes) before it hits the limit on array entries. The broker then closes the connection
-   * instead of returning an error code.
+   * The APIs for which this test also accepts a closed connection instead of an error response.
+   * Their large requests may exceed the limit on response size, or on the number of changes, before
+   * they exceed the limit on array entries.
    */
   private static final Set<ApiKey> MAY_REACH_OTHER_LIMITS =
       Set.of(

@@ -49,7 +49,10 @@ final class OversizedKafkaRequestBuilder {
 
   private OversizedKafkaRequestBuilder() {}
 
-  /** Returns one {@link ArrayTarget} for each array field in the first sample request. */
+  /**
+   * Returns one {@link ArrayTarget} for each array field of the API's first sample request. Tests
+   * fill these arrays to build oversized requests.
+   */
   static Collection<ArrayTarget> of(ApiKey api, int version, List<? extends Record> samples) {
     MessageSchema schema = MessageSchema.of(samples.get(0).getClass(), version);
     Record sample = RawKafkaClient.restrictToVersion(schema, samples.get(0));
@@ -100,7 +103,10 @@ final class OversizedKafkaRequestBuilder {
         each -> each.index() == field.index() ? filled : copy(each.type(), get(each, struct), -1));
   }
 
-  /** Returns the first element of an array, or a placeholder if the array is empty. */
+  /**
+   * Returns the first element of a request's array field, or a newly built sample element if the
+   * array is empty.
+   */
   private static Object first(FieldSchema array, Object struct) {
     return get(array, struct) instanceof List<?> list && !list.isEmpty()
         ? list.get(0)

@@ -85,7 +85,7 @@ class PageCacheMissFetchTest {
   }
 
   @Test
-  void firstPartitionUsesUpFetchMaxBytesEvenIfItMissesPageCache() throws Exception {
+  void fetchMaxBytesIsEnforcedWhenFirstPartitionIsReadFromDisk() throws Exception {
     restart();
     produce(1);
     List<Fetch.Response.PartitionData> response = sendAndReceive(fetch(1, 0, 1, 0, BATCHES));
@@ -211,7 +211,7 @@ class PageCacheMissFetchTest {
         List.of(new Produce.Request.TopicProduceData("t", Uuid.ZERO, records)));
   }
 
-  /** Builds a fetch request with one partition per offset. */
+  /** Builds a fetch request that reads partition {@code i} from {@code offsets[i]}. */
   private static Fetch.Request fetch(int minBytes, int maxWaitMs, int maxBytes, long... offsets) {
     List<Fetch.Request.Partition> partitions =
         IntStream.range(0, offsets.length)

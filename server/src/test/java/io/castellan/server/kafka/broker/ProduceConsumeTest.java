@@ -193,7 +193,7 @@ class ProduceConsumeTest {
    * partition leader is newer.
    */
   @Test
-  void producerWithoutTopicIdsFallsBackToTopicNames() throws Exception {
+  void producerUsesTopicNamesWhenBrokerAdvertisesNoTopicIds() throws Exception {
     broker.createTopic("t", 1, Map.of());
     broker.advertisesTopicIds = false;
     try (KafkaProducer<byte[], byte[]> producer = producer(Map.of("acks", "all"))) {

@@ -71,7 +71,8 @@ class StreamsGroupAuthorizationTest {
   }
 
   private static ErrorCode join(RawKafkaClient client) throws Exception {
-    client.sendAndReceive( // FindCoordinator creates the offsets topic.
+    // Send FindCoordinator first, because it makes the broker create __consumer_offsets.
+    client.sendAndReceive(
         FindCoordinator.Response.class,
         ApiKey.FIND_COORDINATOR,
         3,

@@ -155,8 +155,8 @@ class ThreeBrokerReplicationTest {
       admin.deleteTopics(List.of("t")).all().get();
       ThreeBrokerTestCluster.await(() -> admin.listTopics().names().get().isEmpty());
       cluster.start(2);
-      // The name can be reused once the last replica is deleted, and no record of the old topic
-      // remains.
+      // Retry the creation until the old topic's last replica is deleted. The new topic must not
+      // contain any of the old topic's records.
       ThreeBrokerTestCluster.await(
           () -> {
             try {

@@ -20,9 +20,9 @@ class MinIsrResolverTest {
   }
 
   /**
-   * If the controller assumed a higher min.insync.replicas than the leader uses, it could treat a
-   * replica as an eligible leader although the leader has acknowledged writes that the replica
-   * lacks.
+   * The controller must not assume a higher min.insync.replicas than the partition leader uses.
+   * Otherwise it could list a replica that lacks acknowledged writes as an eligible leader replica
+   * (KIP-966).
    */
   @Test
   void usesSmallestMinIsrWhenReplicaBrokersHaveDifferentConfigs() {

@@ -106,9 +106,9 @@ final class BrokerChannel {
     client = newClient;
     livenessProbe = startLivenessProbe(0);
     if (wasDown) {
-      // The broker was down at its old endpoint. The probe for the new endpoint does not know that,
-      // so report the broker as up here. Do so in a separate task, because the controller is still
-      // processing another event.
+      // The broker was reported as down at its old endpoint. The new liveness probe assumes that
+      // the broker is up and will report no recovery, so report it here. Use a separate task,
+      // because the controller is still processing another event.
       lane.execute(
           () -> {
             if (!closed) {

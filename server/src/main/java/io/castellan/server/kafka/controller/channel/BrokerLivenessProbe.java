@@ -52,11 +52,11 @@ public final class BrokerLivenessProbe {
   private boolean stopped;
 
   /**
-   * Starts probing.
+   * Starts probing the broker.
    *
-   * @param startupGraceMs how long a broker that has never responded is not considered down; {@link
-   *     Long#MAX_VALUE} for no limit, so that a wrong address cannot make a healthy broker look
-   *     dead
+   * @param startupGraceMs how long to wait for the broker's first response before it may be
+   *     reported as down. Pass {@link Long#MAX_VALUE} to wait forever, so that a wrong address
+   *     cannot make a healthy broker look dead
    */
   public BrokerLivenessProbe(
       InterBrokerClient client, Lane lane, long startupGraceMs, LivenessListener listener) {

@@ -109,8 +109,8 @@ final class ControllerContext {
   }
 
   /**
-   * Returns whether the controller manages the topic's partitions. It does so once the topic has a
-   * topic ID or needs none, and until the topic is marked for deletion.
+   * Returns whether the controller is managing the topic's partitions. Management starts once the
+   * topic has its topic ID, if one is required. It ends when the topic is marked for deletion.
    */
   boolean isActive(ControllerTopicState topic) {
     return topic.started && !topic.deleting && !topicsToDelete.contains(topic.name);

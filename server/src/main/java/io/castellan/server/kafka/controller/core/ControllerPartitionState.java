@@ -72,8 +72,8 @@ final class ControllerPartitionState {
   @Nullable WriteTriggers pendingTriggers;
 
   /**
-   * The values of {@link #needsEpochBump}, {@link #dataLossSuspects} and {@link #requestedElection}
-   * when a write was started.
+   * The reasons for a partition state write: the values of {@link #needsEpochBump}, {@link
+   * #dataLossSuspects} and {@link #requestedElection} when the write started.
    */
   record WriteTriggers(
       boolean needsEpochBump,

@@ -252,8 +252,8 @@ public final class ControllerStateMachine {
   /**
    * Handles the result of writing a topic's znode.
    *
-   * @param version the new data version, or -1 if the write failed on a concurrent change, which
-   *     {@link #onTopicChanged} then reports
+   * @param version the new data version, or -1 if another client changed the znode first. That
+   *     change arrives later through {@link #onTopicChanged}
    */
   public ControllerEventEffects onTopicWritten(String name, int version) {
     return onTopic(
@@ -289,8 +289,8 @@ public final class ControllerStateMachine {
         (topic, output) -> {
           List<ControllerPartitionState> rejected = topicWriter.onTooLarge(topic);
           reassignments.onWriteTooLarge(rejected, output);
-          // Check the leader and ISR of these partitions now, because they were skipped while the
-          // write of the topic's znode was pending.
+          // Check now whether these partitions need a new leader or ISR. That check was skipped
+          // while the write of the topic's znode was pending.
           partitionStateMachine.reconcile(topic, rejected, output);
           topicWriter.onWritten(topic, -1);
           rejected.forEach(output::markCompletedIfNoPendingWrite);
@@ -370,8 +370,9 @@ public final class ControllerStateMachine {
   /**
    * Handles ISR change requests from partition leaders.
    *
-   * @param resultConsumer receives the result of each request, or null if the request must be
-   *     resubmitted once its partition appears in {@link ControllerEventEffects#completedWrites()}
+   * @param resultConsumer receives the result of each request. A null result means that the request
+   *     must wait for a ZooKeeper write. The caller resubmits the request once {@link
+   *     ControllerEventEffects#completedWrites()} lists its partition
    */
   public ControllerEventEffects onAlterPartition(
       Collection<IsrChangeRequest> requests,
@@ -487,7 +488,10 @@ public final class ControllerStateMachine {
     return elections.partitionsLedBy(broker);
   }
 
-  /** Returns the broker's partitions that have a write in flight. */
+  /**
+   * Returns the partitions that have a replica on this broker and a partition state write in
+   * flight.
+   */
   public List<TopicPartition> partitionsWithPendingWrite(int broker) {
     return elections.partitionsWithPendingWrite(broker);
   }

@@ -15,19 +15,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The controller's pending requests for one broker. While the broker is slow, a newer update for a
- * partition replaces the older one, so the queue never holds much more than the cluster state and
- * never sends stale data.
+ * The controller's pending requests for one broker. A newer update for a partition replaces a
+ * queued older one. The queue of a slow broker therefore stays about as small as the cluster state,
+ * and holds no stale data.
  *
- * <p>Requests are sent in rounds: the live brokers if they changed, then LeaderAndIsr,
- * UpdateMetadata and StopReplica. If the deletion of a log or topic is queued, a later update for
- * the same name starts a new round, so that it cannot overtake the deletion.
+ * <p>Requests are sent in rounds. A round sends the list of live brokers if it changed, then
+ * LeaderAndIsr, UpdateMetadata and StopReplica. An update that follows a queued deletion of the
+ * same partition or topic goes into the next round, so that it cannot overtake the deletion.
  *
  * <p>A newly registered broker first gets the full metadata, because clients may ask it for any
- * topic. It then gets all of its partition states in one request. This is because an Apache Kafka
- * broker checkpoints high watermarks after its first LeaderAndIsr, and would reset the high
- * watermark of any omitted partition to 0. After a controller failover the broker already has these
- * states, so they are resent in batches and new updates do not wait for all of them.
+ * topic. It then gets all of its partition states in one LeaderAndIsr request. If they were split,
+ * an Apache Kafka broker would checkpoint a high watermark of 0 for the partitions missing from the
+ * first request.
+ *
+ * <p>After a controller failover, the broker already has its partition states. They are resent in
+ * batches, so that new updates need not wait for all of them.
  */
 public final class ControllerToBrokerQueue {
 
@@ -112,8 +114,9 @@ public final class ControllerToBrokerQueue {
     boolean metadataFirst;
 
     /**
-     * Whether the next LeaderAndIsr request should resend unchanged partition states. Resends
-     * alternate with requests that carry changes, so that the resends are not starved.
+     * Whether the next LeaderAndIsr request should carry the unchanged partition states that a new
+     * controller resends. Such requests alternate with requests that carry changes, so that neither
+     * kind is starved.
      */
     boolean unchangedStatesDue;
 

@@ -50,7 +50,8 @@ public final class ControllerToBrokerQueues {
     delta.topics().values().forEach(this::addTopicUpdate);
     Map<Integer, BrokerImage> brokers = delta.brokers();
     // After a controller failover, the live brokers already have most partition states from the
-    // previous controller. Queue these states as resends, so that they do not delay new updates.
+    // previous controller. Queue these states separately as unchanged, so that resending them does
+    // not delay new updates.
     boolean controllerStarting = liveBrokers.isEmpty();
     Set<Integer> newBrokers =
         brokers != null && !brokers.equals(liveBrokers)

@@ -78,9 +78,9 @@ final class ControllerTopicState {
   }
 
   /**
-   * Returns whether an assignment change that is not yet stored in ZooKeeper removes replicas of
-   * the partition. Until it is stored, the leader and ISR must not change, or the partition could
-   * end up with only removed replicas in its ISR.
+   * Returns whether a pending write of the topic's znode removes replicas from this partition.
+   * Until that write completes, the leader and ISR must not change. Otherwise the ISR could end up
+   * with only the removed replicas.
    */
   boolean hasPendingReplicaRemoval(ControllerPartitionState partition) {
     TopicZnode.Assignment change = pendingAssignments.get(partition.topicPartition.partition());

@@ -43,14 +43,14 @@ final class IsrChangeProcessor {
       return new IsrChangeResult(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, null, -1);
     }
     if (partition.pendingState != null || topic.hasPendingAssignment(partition)) {
-      // Defer the ISR change, because the pending ZooKeeper write may remove the joining replica
-      // from the assignment.
+      // Defer the ISR change until the pending ZooKeeper write completes. That write may unassign
+      // the very replica that the leader wants to add to the ISR.
       return null;
     }
     if (partition.stateUnreadable) {
-      // The previous write failed because the partition's state znode could not be parsed. Report
-      // that failure once, so that the write is attempted again when the leader resends its
-      // request.
+      // The previous write failed because the partition's state znode could not be parsed. Return
+      // an error and clear the flag, so that the write is attempted again when the leader resends
+      // its request.
       partition.stateUnreadable = false;
       return new IsrChangeResult(ErrorCode.UNKNOWN_SERVER_ERROR, null, -1);
     }

@@ -56,8 +56,8 @@ public final class PartitionLeaderElectionManager {
    * Returns the status of a requested leader election for a partition, as an error code. May be
    * called before or after the election.
    *
-   * @return {@code ELECTION_NOT_NEEDED} if the partition already has the desired leader. After an
-   *     election this result means success, so the caller sends {@code NONE} to the client
+   * @return {@code ELECTION_NOT_NEEDED} if the partition has the desired leader. If the election
+   *     has already run, this code means that it succeeded
    */
   public ErrorCode electionStatus(ElectionType type, TopicPartition topicPartition) {
     ControllerPartitionState partition = context.find(topicPartition);

@@ -204,12 +204,12 @@ final class PartitionStateMachine {
       return;
     }
     if (!found.state().equals(partition.pendingState)) {
-      // The stored state differs from the one that this controller tried to write, so another
-      // ZooKeeper client wrote it. Had the states matched, the controller's own write could have
-      // succeeded with its response lost.
+      // The stored state is not the one that this controller tried to write, so another ZooKeeper
+      // client changed the znode. An equal state would be no conflict: it could be the controller's
+      // own write, whose response was lost.
       partition.onWriteFailed(true);
-      // If the leader named in ZooKeeper may have lost records, it must not start under its old
-      // leader epoch. In that case, hold back LeaderAndIsr until the controller has written a new
+      // If the leader named in ZooKeeper may have lost records, it must not lead again with its old
+      // leader epoch. In that case, send no LeaderAndIsr until the controller has written a new
       // partition state.
       partition.changedByLeader = partition.dataLossSuspects.contains(found.state().leader());
     }
@@ -341,9 +341,9 @@ final class PartitionStateMachine {
         continue;
       }
       if (partition.pendingState != null) {
-        // A broker that has just come online needs a LeaderAndIsr request for each partition that
-        // it hosts. The controller normally sends none after an ISR change that the leader
-        // requested, so make it send one when the pending write completes.
+        // If the pending write is an ISR change that the leader requested, no LeaderAndIsr would
+        // normally follow it. But a broker that has just come online needs one for each partition
+        // that it hosts, so clear the flag that suppresses it.
         partition.changedByLeader &=
             partition.assignment.replicas().stream().noneMatch(brokerIds::contains);
       }

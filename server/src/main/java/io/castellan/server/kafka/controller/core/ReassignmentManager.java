@@ -226,9 +226,10 @@ final class ReassignmentManager {
   }
 
   /**
-   * Returns whether the only replicas that could lead are ISR members that are no longer in the
-   * partition's assignment. This can happen if a replica fails while a reassignment is being
-   * cancelled, if a leader writes the ISR directly, or if the assignment is edited manually.
+   * Returns whether every available ISR member has been removed from the partition's replica
+   * assignment, so that no assigned replica can lead. This can happen if a replica fails while a
+   * reassignment is being cancelled, if a leader writes the ISR directly, or if the assignment is
+   * edited manually.
    */
   boolean needsRemovedIsrMembers(ControllerPartitionState partition, PartitionStateZnode state) {
     List<Integer> replicas = partition.assignment.replicas();
@@ -242,8 +243,8 @@ final class ReassignmentManager {
   }
 
   /**
-   * If an ISR member is no longer in the replica assignment, adds it back as a removing replica. It
-   * stays in the assignment until other replicas have caught up.
+   * Adds ISR members that are missing from the replica assignment back to it, and lists them in
+   * {@code removingReplicas}. They stay assigned until other replicas have caught up.
    */
   void restoreIsrMembers(
       ControllerTopicState topic,
@@ -279,8 +280,8 @@ final class ReassignmentManager {
   }
 
   /**
-   * Completes a reassignment after the partition state without the old replicas has been written.
-   * Deletes the old replicas and updates the topic's znode.
+   * Completes a reassignment: deletes the old replicas and updates the topic's znode. Called once
+   * the partition state in ZooKeeper no longer includes the old replicas.
    */
   void complete(
       ControllerTopicState topic,

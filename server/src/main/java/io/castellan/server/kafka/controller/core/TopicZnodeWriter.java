@@ -63,9 +63,9 @@ final class TopicZnodeWriter {
   }
 
   /**
-   * Drops the replica assignment changes of a topic znode write that exceeded ZooKeeper's size
-   * limit. A change that the controller has already applied, such as a completed reassignment, is
-   * kept for the next write.
+   * Drops the pending replica assignment changes after ZooKeeper rejected the topic's znode as too
+   * large. Changes that are already in effect on the controller, such as a completed reassignment,
+   * are kept and written again later.
    *
    * @return the partitions whose changes were dropped
    */
