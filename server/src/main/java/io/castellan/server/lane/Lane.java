@@ -21,22 +21,22 @@ import org.slf4j.LoggerFactory;
 /**
  * A single-threaded executor with one queue, which owns mutable objects.
  *
- * <p>One thread at a time <em>holds</em> the lane. Normally that is the lane's own thread while
- * there is work, and no thread otherwise. If a lane's tasks never block, {@link #executeInline}
- * lets a submitting thread hold the idle lane and run the work inline, which saves one wake-up for
- * the task and another for its response. Ownership of the lane's state passes from holder to
- * holder, as with a lock that submitters never wait for.
+ * <p>The thread that is running the lane's tasks <em>holds</em> the lane, and only that thread may
+ * access the lane's state. Normally the holder is the lane's own thread. If the lane is idle and
+ * its tasks never block, {@link #executeInline} lets the submitting thread hold the lane and run
+ * the task itself. This saves one thread wake-up for the task and another for its response. A
+ * submitter never waits to become the holder.
  *
- * <p>Tasks run one at a time, in submission order per submitter. After draining the queue (at most
- * {@link #MAX_BATCH} tasks, so that hooks are never starved), the lane runs its drained hooks in
- * registration order. A hook may queue more tasks.
+ * <p>Tasks run one at a time, in submission order per submitter. When the queue is empty, or after
+ * {@link #MAX_BATCH} tasks, the lane runs its {@link #onDrained} hooks in registration order. A
+ * hook may queue more tasks.
  *
- * <p>A task or hook that throws has broken an invariant. The lane stops immediately, so that
- * nothing builds on possibly corrupt state, and calls its failure handler, which halts the process
- * in production. Everything that was acknowledged is already on disk.
+ * <p>An exception from a task or hook means that an invariant is broken. The lane stops
+ * immediately, so that no task uses possibly corrupt state. It then calls its failure handler,
+ * which halts the process in production. Everything that was acknowledged is already on disk.
  *
- * <p>A lane that is never started can be driven with {@link #runOnce}, so tests and simulations run
- * the same objects on their own thread.
+ * <p>Tests and simulations can leave a lane unstarted and run its tasks on their own thread with
+ * {@link #runOnce}.
  */
 public final class Lane implements Executor, AutoCloseable {
   /**
@@ -124,8 +124,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Like {@link #execute}, for a task that may block or take long. It never runs inline: this task
-   * and all tasks behind it are left to the lane's own thread.
+   * Like {@link #execute}, for a task that may block or take long. The task always runs on the
+   * lane's own thread, never on a submitting thread. So do the tasks that are queued behind it.
    */
   public void executeOnLaneThread(Runnable task) {
     execute(new LaneThreadTask(task));
@@ -145,13 +145,13 @@ public final class Lane implements Executor, AutoCloseable {
 
   /**
    * Queues a task without waking the lane. The caller must call {@link #wake} or {@link #runInline}
-   * soon, typically after queueing more tasks. If a thread is already running the lane's tasks, it
-   * may run this one earlier.
+   * soon, typically after queueing more tasks. The task may run before that call if a thread is
+   * already running the lane's tasks.
    *
-   * <p>The queue publishes tasks with release stores only, so those two methods start with a full
-   * fence. Without it, their check for a running thread could be reordered before the task is
-   * queued. They could then rely on a thread that has already found the queue empty, and the task
-   * would never run.
+   * <p>{@code wake} and {@code runInline} check whether a thread is already running the lane's
+   * tasks. They need a full memory fence before that check, because the queue publishes tasks with
+   * release stores only. Without the fence, the check could see a running thread that has not seen
+   * the new task, and the task would never run.
    */
   public void enqueue(Runnable task) {
     queue.offer(task);
@@ -162,8 +162,8 @@ public final class Lane implements Executor, AutoCloseable {
    * on any thread after {@link #enqueue}.
    */
   public void wake() {
-    // The fence ensures that other threads can see the queued task before this thread checks
-    // whether one of them is running the lane; see enqueue().
+    // The fence publishes the queued task before this thread checks whether another thread is
+    // running the lane's tasks; see enqueue().
     VarHandle.fullFence();
     if (holder.get() == null) {
       LockSupport.unpark(thread);
@@ -171,12 +171,13 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Submits a task and runs it on the calling thread if the lane is idle. Only for lanes whose
-   * tasks never block, and callers that can afford to run a few tasks. Never rejects a task.
+   * Submits a task and runs it on the calling thread if the lane is idle. Use this only if the
+   * lane's tasks never block, and the caller can afford to run a few other queued tasks too. Never
+   * rejects a task.
    *
-   * <p>The task may have run when this returns, or may run later on another thread. Either way it
-   * runs after the tasks that this thread queued earlier. A call from one of the lane's own tasks
-   * only queues.
+   * <p>The task may have run when this method returns, or may run later on another thread. Either
+   * way it runs after the tasks that this thread queued earlier. When called from one of the lane's
+   * own tasks, this method only queues the new task.
    */
   public void executeInline(Runnable task) {
     enqueue(task);
@@ -217,16 +218,16 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   private void runInline(@Nullable Executor callerExecutor) {
-    // The fence ensures that other threads can see the queued task before this thread checks
-    // whether one of them is running the lane; see enqueue().
+    // The fence publishes the queued task before this thread checks whether another thread is
+    // running the lane's tasks; see enqueue().
     VarHandle.fullFence();
     Thread caller = Thread.currentThread();
     // If another thread is running the lane, the task is not lost: that thread checks the queue
     // again after it releases the lane.
     if (thread == null || threadWaitsForHold || !holder.compareAndSet(null, caller)) {
-      // Do not run the tasks inline: the lane is not started, another thread is running it, or its
-      // own thread is waiting to run it. The lane's own thread takes priority because it may have
-      // timers to run.
+      // Do not run the tasks on the calling thread. Either the lane has not started, or another
+      // thread is running its tasks, or the lane's own thread is waiting to run them. The lane's
+      // own thread takes priority because it may have timers to run.
       return;
     }
     try {
@@ -467,11 +468,11 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Releases the lane and parks its thread until there is work.
+   * Marks the lane as idle and parks its thread until there is work.
    *
-   * <p>No task is missed: the queue is checked again after the release, and a thread that submits a
-   * task after that check sees that the lane is free and unparks the lane's thread. The thread is
-   * also unparked if an inline task schedules an earlier timer.
+   * <p>No task is missed. This method checks the queue again after marking the lane as idle, and
+   * any later submitter sees the mark and unparks the thread. The thread is also unparked if a task
+   * that ran on another thread has scheduled an earlier timer.
    */
   private void releaseAndPark() {
     ScheduledTaskHandle next = timers.peek();

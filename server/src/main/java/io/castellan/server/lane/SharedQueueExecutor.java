@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An executor with one queue shared by several stateless lanes. Each lane takes the next task when
- * it is free, so a task that blocks on a disk delays no others while any lane is idle. Thread-safe.
+ * it is free. A task that blocks on disk I/O therefore delays no other task, as long as some lane
+ * is idle. Thread-safe.
  */
 public final class SharedQueueExecutor implements Executor {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -41,8 +42,8 @@ public final class SharedQueueExecutor implements Executor {
     }
     idle.add(lane);
     if (!tasks.isEmpty()) {
-      // A task that was submitted just before this lane became idle may have found no idle lane, so
-      // dispatch it now.
+      // A task may have been queued while all lanes were busy, just before this lane became idle.
+      // Dispatch such a task now.
       dispatchToIdleLane();
     }
   }

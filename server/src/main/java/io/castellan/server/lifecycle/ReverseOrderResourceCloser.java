@@ -26,9 +26,9 @@ public final class ReverseOrderResourceCloser implements AutoCloseable {
   }
 
   /**
-   * Registers a resource that must stay open while a thread may still write to it, and returns it.
-   * For example, a write to a failed disk may hang. If its files were closed or unlocked meanwhile,
-   * another server could be using them when the write finally completes.
+   * Registers and returns a resource that is not closed while it is still in use. For example, a
+   * thread may hang in a write to a failed disk. If the data directory were unlocked meanwhile,
+   * another server could be using the files when that write finally completes.
    *
    * @param inUse evaluated just before the resource would be closed; if true, the resource stays
    *     open until the process exits

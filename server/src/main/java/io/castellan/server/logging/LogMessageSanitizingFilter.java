@@ -24,7 +24,9 @@ import org.slf4j.helpers.MessageFormatter;
  * escaping is denied and an escaped copy is passed to the appenders. Thread-safe.
  */
 final class LogMessageSanitizingFilter extends TurboFilter implements LoggerContextListener {
-  /** The maximum length of an argument or exception message in a rate-limited logger. */
+  /**
+   * The maximum length of a log argument or exception message for loggers that are rate-limited.
+   */
   static final int MAX_CLIENT_CHARS = 1024;
 
   /**

@@ -48,8 +48,8 @@ public final class MetricRegistry {
   }
 
   /**
-   * Creates a single-writer counter that is reset together with this registry's metrics but is not
-   * included in its snapshots. The caller reports the value itself.
+   * Creates a counter that only one thread may update and that this registry does not export.
+   * Resetting the registry still resets the counter. The caller reports the value itself.
    */
   public SingleWriterCounter unlistedCounter() {
     SingleWriterCounter counter = new SingleWriterCounter("unlisted");

@@ -4,11 +4,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Writes metrics in Prometheus text format 0.0.4, exactly as Apache ZooKeeper's provider does: the
- * name as help text, a comma after the last label, a decimal point in every number, the median for
- * basic summaries, and the 50th, 90th and 99th percentiles for advanced ones.
+ * Writes metrics in Prometheus text format 0.0.4, with the same layout as Apache ZooKeeper's
+ * Prometheus provider. The help text is the metric's name, the last label is followed by a comma,
+ * and every number has a decimal point. A BASIC summary reports the median, and an ADVANCED summary
+ * the 50th, 90th and 99th percentiles.
  *
- * <p>Quantiles cover all values since startup, whereas Apache's cover the last ten minutes.
+ * <p>Quantiles cover all values since startup, whereas Apache ZooKeeper's cover the last ten
+ * minutes.
  */
 public final class PrometheusTextWriter {
   /** The content type of a scrape response. */

@@ -7,10 +7,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Thread pools for work that would stall all connections of an event loop. Each kind of slow work
- * has its own pool, so an unresponsive service delays only its own users. Threads start on demand
- * and exit when idle, and tasks are not ordered. The queues are bounded by the number of
- * connections, each of which has one task at a time.
+ * Thread pools for blocking work that would otherwise stall all connections of an event loop. Each
+ * kind of work has its own pool, so a hung DNS server, for example, does not delay SASL logins.
+ * Threads start on demand and exit when idle, and tasks may run in any order. Each connection has
+ * at most one task at a time, which bounds the queues.
  */
 public final class BlockingTaskThreadPools {
   private static final int IDLE_SECONDS = 10;

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Admits a listener's connections. It closes those that exceed the {@link FileDescriptorBudget},
- * and pauses accepting when its {@link ConnectionAcceptThrottle} says so or accept fails. Netty
- * checks the listening channel's auto-read flag after every connection. Owned by that channel's
- * event loop.
+ * Decides whether a listener admits each new connection. It closes connections that exceed the
+ * {@link FileDescriptorBudget}. It pauses accepting when the {@link ConnectionAcceptThrottle}
+ * requires it or when accept() fails. Pausing clears the listening channel's auto-read flag, which
+ * Netty checks after every accepted connection. Owned by that channel's event loop.
  */
 final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
   static final long RETRY_MS = 200;
@@ -50,9 +50,8 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
               open.decrementAndGet();
               budget.release();
             });
-    // Pause accepting first, and only then ask the throttle whether to stay paused. Another thread
-    // may resume accepting as soon as the throttle has been called, and pausing after that would
-    // undo the resume.
+    // Pause accepting connections before calling the throttle. Once the throttle has been called,
+    // another thread may resume accepting at any moment, and a later pause would undo that.
     ctx.channel().config().setAutoRead(false);
     long waitMs = throttle.onAccepted(connection);
     if (waitMs <= 0) {

@@ -12,13 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the total memory that client connections hold for peers that do not read their responses
- * or finish their requests. Thread-safe.
+ * Limits the total memory buffered for clients that do not read their responses or do not finish
+ * sending their requests. Thread-safe.
  *
- * <p>Backpressure bounds each connection, but not their sum. When the budget is exceeded, the
- * connection that has gone longest without progress is closed. Connections whose responses fit into
- * the socket buffer are never tracked. A backlog shrinks without notification, so the recorded
- * sizes are upper bounds, and a connection is measured again before it is closed.
+ * <p>Backpressure limits the memory of each connection, but not the total. When the total exceeds
+ * the limit, the connection that has been stalled longest is closed. Connections whose responses
+ * fit into the socket buffer are never tracked.
+ *
+ * <p>This class is not notified when a connection's buffered data shrinks, so its recorded sizes
+ * may be too high. It therefore measures a connection again before closing it.
  */
 final class ConnectionBufferBudget {
   static final String PROPERTY = "castellan.connections.max.buffered.bytes";
@@ -76,9 +78,10 @@ final class ConnectionBufferBudget {
   }
 
   /**
-   * If the buffer memory limit is exceeded, stops tracking the connection that has been stalled
-   * longest and returns it, so that it can be closed. Returns null if only one connection is
-   * tracked, because a single response may be larger than the limit.
+   * Chooses a connection to close when the buffer memory limit is exceeded. Returns the connection
+   * that has been stalled longest, and stops tracking it. Returns null if the limit is not
+   * exceeded. Also returns null if only one connection is tracked, because a single response is
+   * allowed to exceed the limit.
    */
   private synchronized @Nullable Account takeOldestIfOver() {
     if (totalBytes <= maxBytes || accounts.size() < 2) {
@@ -130,10 +133,10 @@ final class ConnectionBufferBudget {
     }
 
     /**
-     * Returns whether this connection should stop reading for now. That is the case while
-     * connections that were closed for exceeding the buffer memory limit have not yet freed their
-     * buffers. They free them in event loop tasks, which run only after the loop has read from all
-     * ready sockets.
+     * Returns whether this connection should pause reading so that other connections can free their
+     * buffers. Connections that are closed for exceeding the buffer memory limit free their buffers
+     * in event loop tasks. Those tasks run only after the event loop has read from all ready
+     * sockets.
      */
     boolean shouldYield() {
       return measuredBytes > 0 && releasing.get() > 0;
@@ -183,8 +186,8 @@ final class ConnectionBufferBudget {
           maxBytes);
       releasing.incrementAndGet();
       InboundBackpressureHandler.abort(channel);
-      // Count this connection as releasing its memory until a later task runs. By then,
-      // channelInactive has made the decoder release its buffers.
+      // Closing the connection makes its decoder release its buffers in channelInactive. That
+      // happens before this task runs, so the task can count the memory as released.
       channel.eventLoop().execute(releasing::decrementAndGet);
     }
   }

@@ -8,14 +8,17 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Limits the total number of accepted connections, so that they cannot use up the file descriptors
  * that storage and cluster traffic need. Thread-safe.
  *
- * <p>Connections may use the process's limit minus three amounts: the open segment files, headroom
- * for more segments, and a reserve for outgoing connections and other files. Within that share,
- * each of the three higher {@link Priority} levels may use a few more descriptors than the level
- * below it. If the partition logs outgrow their headroom while connections hold the rest, the logs
- * close their least recently used files; see {@link #isExhausted}.
+ * <p>Connections may use the process's open file limit minus three amounts: the open segment files,
+ * headroom for more segments, and a reserve for outgoing connections and other files. Each {@link
+ * Priority} level has a slightly higher connection limit than the level below it. If file
+ * descriptors still run short because too many segments are open, the partition logs close their
+ * least recently used files; see {@link #isExhausted}.
  */
 public final class FileDescriptorBudget {
-  /** Which connections are still accepted when descriptors run short, lowest priority first. */
+  /**
+   * The priorities that decide which connections are still accepted when file descriptors run
+   * short, lowest first.
+   */
   public enum Priority {
     CLIENT,
 
@@ -26,9 +29,9 @@ public final class FileDescriptorBudget {
     INTER_BROKER,
 
     /**
-     * The priority of the first few connections to any listener. It ensures that a connection leak
-     * on one port does not lock health checks and brokers' ZooKeeper sessions out of the other
-     * ports.
+     * The priority of the first few connections to any listener. Even if leaked connections on one
+     * port use up the clients' file descriptors, health checks and brokers can still connect to the
+     * other ports.
      */
     QUIET_LISTENER,
 
@@ -103,8 +106,8 @@ public final class FileDescriptorBudget {
   }
 
   /**
-   * Returns whether log files and connections together use so many file descriptors that the
-   * reserve for other purposes is no longer fully available.
+   * Returns whether log files and connections together use so many file descriptors that fewer than
+   * the reserved number are left for other purposes.
    */
   public boolean isExhausted() {
     return (long) connections.get() + logFiles.get() > processLimit - reserve();

@@ -12,10 +12,12 @@ import io.netty.channel.epoll.EpollIoOps;
 /**
  * Netty's epoll handler, with a workaround for half-closed sockets.
  *
- * <p>A socket that has received the peer's FIN is interested in no events. Netty 4.2.18 then
- * removes it from the epoll set but still treats it as added, so the next wait for writability
- * fails with ENOENT and the rest of the response is lost. This handler keeps such a socket in the
- * set, edge-triggered so that a hang-up does not wake the loop repeatedly.
+ * <p>After a socket receives the peer's FIN, Netty has no epoll events left to wait for on it.
+ * Netty 4.2.18 then removes the socket from the epoll set, but still considers it registered. The
+ * next wait for writability fails with ENOENT, and the rest of the response is lost.
+ *
+ * <p>This handler keeps such a socket in the epoll set. It uses edge-triggered mode, so that a
+ * hang-up does not wake the event loop repeatedly.
  */
 final class HalfCloseEpollHandler implements IoHandler {
   private final IoHandler epoll;

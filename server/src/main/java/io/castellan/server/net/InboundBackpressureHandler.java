@@ -21,15 +21,16 @@ import org.jspecify.annotations.Nullable;
  * Controls when a client connection's input reaches its decoder, for every protocol. It sits
  * between TLS and the decoder and owns the channel's auto-read flag. Owned by the event loop.
  *
- * <p><b>Backpressure.</b> Turning auto-read off is not enough: one read can bring thousands of
- * small requests, and after a FIN epoll reads the whole socket buffer regardless. Input is
- * therefore dispatched in chunks (see {@link RequestBoundaryFinder}), and the rest is held
- * undecoded while this handler is paused. The socket is read only while nothing is held.
+ * <p><b>Backpressure.</b> Turning auto-read off is not enough. One read can return thousands of
+ * small requests, and after a FIN, Netty's epoll transport ignores the flag and reads the whole
+ * socket buffer. This handler therefore passes input to the decoder a few requests at a time (see
+ * {@link RequestBoundaryFinder}). While paused, it buffers the rest. It reads from the socket only
+ * when that buffer is empty.
  *
- * <p><b>Fairness.</b> A connection's turn on the event loop ends after {@link #MAX_TURN_CHUNKS}
- * chunks or {@link #MAX_TURN_NANOS}. Its next turn comes after the event loop has polled its other
- * sockets. Every turn ends with {@code channelReadComplete}, so handlers batch per turn. {@link
- * LargeRequestThrottler} spaces out slow requests.
+ * <p><b>Fairness.</b> A connection yields the event loop after {@link #MAX_TURN_CHUNKS} chunks of
+ * input or {@link #MAX_TURN_NANOS}. It continues after the event loop has polled its other sockets.
+ * It fires {@code channelReadComplete} each time it yields, so that later handlers process what
+ * they have batched. {@link LargeRequestThrottler} inserts pauses between slow requests.
  *
  * <p><b>Half-close.</b> The end of input does not close the connection; see {@link
  * InputShutdownEvent}.
@@ -45,8 +46,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private static final int ORDINARY_HELD_BYTES = 128 * 1024;
 
   /**
-   * The flush size from which the server waits briefly for the peer to close the connection first.
-   * After a flush this large, the socket's send buffer may still hold unsent data.
+   * If a flush is at least this large, the socket's send buffer may still hold unsent data. The
+   * server then does not close the connection at once, but waits briefly for the peer to close it.
    */
   private static final int LARGE_FLUSH_BYTES = 16 * 1024;
 
@@ -99,10 +100,11 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   }
 
   /**
-   * Adds this handler to the end of the pipeline, and allows half-close. The decoder must follow,
-   * and the last handler must act on {@link InputShutdownEvent#DRAINED}.
+   * Adds this handler to the end of the Netty pipeline and enables TCP half-close on the channel.
+   * The caller must add the request decoder next. The pipeline's last handler must close the
+   * connection after the last response once it has received {@link InputShutdownEvent#DRAINED}.
    *
-   * @param mayUseTls whether the pipeline has a TLS handler, or may get one
+   * @param mayUseTls whether the pipeline has a TLS handler, or may get one later
    */
   public void install(boolean mayUseTls) {
     if (channel instanceof SocketChannel socket) {
@@ -250,8 +252,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
       long largeStartNanos = pacer == null ? 0 : ctx.executor().ticker().nanoTime();
       int bytes = boundaryFinder.nextChunkBytes(input);
       boolean last = bytes == input.readableBytes();
-      // Do not time the dispatch if the input holds only one request. That is the common case, and
-      // it saves reading the clock.
+      // Do not measure the processing time if the input holds only one request. Skipping the clock
+      // reads makes this common case cheaper.
       boolean timed = turnChunks > 0 || !last;
       if (timed && !turnTimed) {
         turnTimed = true;

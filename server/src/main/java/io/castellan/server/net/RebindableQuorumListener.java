@@ -12,9 +12,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * A quorum or election port. It binds several addresses and can be rebound to others while open
- * connections stay up. Only one thread at a time may rebind it, and never an event loop, because
- * rebinding blocks on DNS and the bind. Any thread may close it.
+ * Listens on a ZooKeeper quorum or election port, possibly on several addresses. It can be rebound
+ * to other addresses while open connections stay up. Only one thread at a time may rebind it. That
+ * thread must not be an event loop, because rebinding blocks on DNS lookups and on the bind. Any
+ * thread may close it.
  */
 public final class RebindableQuorumListener implements AutoCloseable {
   private final NettyTransport transport;

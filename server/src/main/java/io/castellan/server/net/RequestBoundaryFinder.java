@@ -31,10 +31,11 @@ public interface RequestBoundaryFinder {
   }
 
   /**
-   * Returns a boundary finder for one connection whose requests have a four-byte big-endian length
-   * prefix.
+   * Returns a request boundary finder for one connection whose requests have a four-byte big-endian
+   * length prefix.
    *
-   * @param requestsPerChunk the maximum number of requests that one chunk completes
+   * @param requestsPerChunk the maximum number of complete requests to pass to the decoder at a
+   *     time
    */
   static RequestBoundaryFinder lengthPrefixed(int requestsPerChunk) {
     return new LengthPrefixedRequestBoundaryFinder(requestsPerChunk);

@@ -13,20 +13,22 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the responses of one connection by request order. Owned by the connection's event loop;
+ * Sends the responses of one connection in request order. Owned by the connection's event loop;
  * {@link OneShotResponseHandle} and {@link #push} may be used from any thread.
  *
- * <p>A completed response waits for the earlier ones. Responses that are completed on other
- * threads, or on the event loop outside a read from this connection, are queued and handed over in
- * a single event loop task per burst, followed by one flush.
+ * <p>A completed response waits for the earlier ones. Unless it completes while the event loop is
+ * reading from this connection, it is queued. One event loop task then writes all queued responses
+ * and flushes once.
  *
- * <p>The queue also pauses the connection's {@link InboundBackpressureHandler} while too many
- * requests or request bytes are outstanding, while completed responses pile up behind an earlier
- * one, and while the peer does not read. In the last case completed responses stay in the queue, so
- * the channel never holds more than its high water mark plus one response. Only pushed messages can
- * exceed that: once {@link #MAX_HELD} messages or {@link #MAX_HELD_BYTES} are waiting, they are
- * written to the channel regardless, and a byte-counting handler in the pipeline enforces the
- * limit.
+ * <p>The queue pauses reading, through the connection's {@link InboundBackpressureHandler}, in
+ * three cases: too many requests or request bytes are outstanding, completed responses pile up
+ * behind an earlier one, or the peer is not reading.
+ *
+ * <p>While the peer is not reading, completed responses stay in the queue. The channel therefore
+ * buffers at most its high water mark plus one response. Unsolicited messages, such as watch
+ * events, are the exception. Once the queue holds {@link #MAX_HELD} messages or {@link
+ * #MAX_HELD_BYTES}, they are written to the channel anyway. Another handler in the pipeline must
+ * then limit the unread bytes.
  */
 public final class ResponseQueue {
   /**
@@ -36,17 +38,17 @@ public final class ResponseQueue {
   static final int MAX_HELD = 1 << 16;
 
   /**
-   * The maximum memory for responses and pushed messages that are queued for a peer that does not
-   * read.
+   * The maximum memory for the responses and unsolicited messages, such as watch events, that are
+   * queued for a peer that is not reading.
    */
   static final long MAX_HELD_BYTES = 8 << 20;
 
-  /** The size of queued, completed responses at which the input is paused. */
+  /** The server stops reading from a connection when its queued responses reach this many bytes. */
   static final long PAUSE_QUEUED_BYTES = 1 << 20;
 
   /**
-   * Messages below this size do not count towards the limits on queued bytes, which saves an atomic
-   * update. Only their number is limited.
+   * Messages smaller than this are left out of a connection's count of queued bytes, which saves an
+   * atomic update. Such small messages are limited only by their number.
    */
   private static final int MIN_COUNTED_BYTES = 1024;
 
@@ -75,15 +77,16 @@ public final class ResponseQueue {
   private boolean flushNeeded;
 
   /**
-   * Creates the queue for one connection.
+   * Creates the response queue for one connection.
    *
-   * @param backpressure the handler that pauses and resumes the connection's input
-   * @param maxOutstanding the total weight of outstanding requests at which the input is paused
-   *     until half of it has completed
-   * @param maxOutstandingBytes the total size of outstanding requests at which the input is paused
-   * @param memoryBytes returns the memory that a waiting message holds; called on any thread
+   * @param backpressure the handler that pauses and resumes reading from the connection
+   * @param maxOutstanding reading pauses when this many requests are outstanding, and resumes when
+   *     half have completed; each request counts with the weight passed to {@link #next(int, int)}
+   * @param maxOutstandingBytes the total size of outstanding requests at which reading pauses
+   * @param memoryBytes returns the memory that a queued message holds; called on any thread
    * @param discard releases a message that will not be sent
-   * @param pushExecutor runs the tasks that hand pushed messages to the connection's event loop
+   * @param pushExecutor runs the tasks that pass unsolicited messages, such as watch events, to the
+   *     connection's event loop
    */
   public ResponseQueue(
       InboundBackpressureHandler backpressure,
@@ -150,16 +153,16 @@ public final class ResponseQueue {
 
   /**
    * Like {@link #onReadComplete}, but delays this connection's flush until the event loop has run
-   * its pending tasks. Responses that those tasks produce for other connections are therefore sent
-   * first.
+   * its pending tasks. Any responses that those tasks produce for other connections are sent before
+   * this connection's.
    */
   public void onReadCompleteAfterTasks() {
     inReadBurst = false;
     if (flushNeeded) {
       Executor loop = channel.eventLoop();
-      // Queue the flush in two steps, so that other connections' responses are sent first. The
-      // tasks now pending on the event loop each queue a second task that sends a response, and the
-      // flush must run after those.
+      // The tasks now pending on the event loop may each queue a second task that sends another
+      // connection's response. Nest two execute() calls so that this connection's flush runs after
+      // those second tasks.
       loop.execute(() -> loop.execute(this::flush));
     }
   }
@@ -329,9 +332,10 @@ public final class ResponseQueue {
   }
 
   /**
-   * Writes the completed responses in request order. Other threads pass responses and watch events
-   * to the event loop through one queue. A response is written only after it has left that queue,
-   * so that it cannot overtake an earlier watch event.
+   * Writes the completed responses in request order. Other threads pass both responses and watch
+   * events to the event loop through a single queue. A response is not written until the event loop
+   * has taken it from that queue. It therefore cannot overtake a watch event that was queued
+   * earlier.
    */
   private void writeReady() {
     Slot head;

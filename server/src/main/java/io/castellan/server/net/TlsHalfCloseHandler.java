@@ -8,17 +8,21 @@ import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.Executor;
 
 /**
- * Keeps TLS usable for responses after the peer has stopped sending. It stands in front of the
- * {@link SslHandler} and reads record headers only. Owned by the connection's event loop.
+ * Lets the server keep sending TLS responses after the peer has half-closed the connection. It
+ * precedes the {@link SslHandler} and reads only TLS record headers. Owned by the connection's
+ * event loop.
  *
  * <ul>
- *   <li>On {@link ChannelInputShutdownEvent} the SslHandler drops what it has not decrypted, which
- *       includes the requests if a handshake task is still running. So the event is replaced by
- *       {@link InputShutdownEvent#CLOSED}, fired after the handshake.
- *   <li>A TLS 1.2 engine closes its output when it receives close_notify (RFC 5246, 7.2.1). So an
- *       alert that follows application data is not passed on, and counts as the end of input. That
- *       allows no truncation attack, since only complete requests are served. TLS 1.3 alerts look
- *       like application data and pass: that version supports half-close (RFC 8446, 6.1).
+ *   <li>On {@link ChannelInputShutdownEvent}, the SslHandler drops input that it has not yet
+ *       decrypted. Requests would be lost if the handshake were still running. This handler
+ *       therefore swallows that event and fires {@link InputShutdownEvent#CLOSED} after the
+ *       handshake.
+ *   <li>A TLS 1.2 engine closes its output when it receives a close_notify alert (RFC 5246, 7.2.1).
+ *       This handler therefore drops any alert that follows application data and treats it as the
+ *       end of input. A truncation attack is not possible, because only complete requests are
+ *       served.
+ *   <li>TLS 1.3 supports half-close (RFC 8446, 6.1). Its alerts look like application data and are
+ *       passed on.
  * </ul>
  */
 final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
@@ -109,10 +113,10 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
       ctx.channel().close();
       return;
     }
-    // The end-of-input event must come after the first decrypted bytes, which the SslHandler may
-    // deliver in a task that it queues after the handshake. Passing the event through the task
-    // queue twice puts it behind that task. If the handshake fails or times out, the connection is
-    // closed.
+    // The end-of-input event must follow the first decrypted bytes. The SslHandler may deliver
+    // those bytes in an event loop task that it queues after the handshake. To run after that task,
+    // the event is fired from two nested execute() calls. A handshake that fails or times out
+    // closes the connection.
     Executor loop = ctx.executor();
     Runnable fire = () -> ctx.fireUserEventTriggered(InputShutdownEvent.CLOSED);
     tls.handshakeFuture().addListener(done -> loop.execute(() -> loop.execute(fire)));

@@ -8,16 +8,17 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
 
 /**
  * Runs tasks on an event loop in order, a few at a time and interleaved with the loop's other work.
- * It is meant for bursts of thousands of tasks, such as a watch event for every connection, which
- * should not delay everything else.
+ * This keeps a burst of thousands of tasks, such as a watch event for every connection, from
+ * delaying that other work. Thread-safe.
  *
- * <p>Tasks accumulate until {@link #flush} is called. Otherwise the loop would finish each task
- * before the next arrives and be woken once per task. Thread-safe.
+ * <p>Tasks accumulate until {@link #flush} is called, so that the event loop is woken once per
+ * burst instead of once per task.
  */
 public final class YieldingEventLoopExecutor implements Executor {
   /**
-   * How many of this executor's tasks are run within one Netty event loop task. The number is small
-   * because Netty checks whether to return to I/O polling only after every 64 event loop tasks.
+   * The number of this executor's tasks that run within one Netty event loop task. It is small so
+   * that socket I/O is not delayed: Netty may run 64 event loop tasks before it polls the sockets
+   * again.
    */
   static final int BATCH = 2;
 

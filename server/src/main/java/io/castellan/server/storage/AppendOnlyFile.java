@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * An append-only file. Owned by one lane; any thread may read from {@link #channel} and call {@link
  * #fsyncWritten}.
  *
- * <p>After a failed write, fsync or truncation the contents are unknown. The file is then
- * <em>failed</em>, and every later call except {@link #close} rethrows the first error. Data that
- * was fsynced earlier is safe. The exception is an append that ran out of disk space: {@link
- * #discardStaged} truncates the partial write and makes the file usable again.
+ * <p>After a failed write, fsync or truncation, the contents are unknown, although data that was
+ * fsynced earlier is safe. Every later call except {@link #close} then rethrows the first error.
+ * Only an append that ran out of disk space is recoverable: {@link #discardStaged} truncates the
+ * partial write and makes the file usable again.
  *
- * <p>{@linkplain #stage Staged} data is only in memory. The next {@link #write}, or any other call
- * that changes or depends on the contents, writes all of it with one system call.
+ * <p>{@link #stage} buffers data in memory. The next {@link #write} writes all buffered data with
+ * one system call. So does any other call that changes or depends on the contents.
  */
 public final class AppendOnlyFile implements AutoCloseable {
   private static final int ZEROS_BYTES = 1 << 16;
@@ -121,7 +121,7 @@ public final class AppendOnlyFile implements AutoCloseable {
   }
 
   /**
-   * Stages bytes for the next {@link #write}. They must not be modified until then.
+   * Buffers bytes in memory until the next {@link #write}. They must not be modified until then.
    *
    * @param buf the readable bytes to append; the buffer is retained until they are written, and its
    *     indices are not changed
@@ -131,7 +131,10 @@ public final class AppendOnlyFile implements AutoCloseable {
     staged.add(buf.retainedSlice());
   }
 
-  /** Appends all staged bytes with as few system calls as possible. */
+  /**
+   * Appends all bytes that are buffered in memory to the file, with as few system calls as
+   * possible.
+   */
   public void write() {
     checkUsable();
     if (staged.isEmpty()) {
@@ -154,8 +157,8 @@ public final class AppendOnlyFile implements AutoCloseable {
   }
 
   /**
-   * Discards the staged bytes. If an append failed for lack of disk space, the partial write is
-   * truncated and the file becomes usable again.
+   * Discards the bytes that are buffered in memory. If an append failed for lack of disk space, the
+   * partial write is truncated and the file becomes usable again.
    *
    * @throws StorageException if the file has failed in another way
    */
@@ -280,10 +283,10 @@ public final class AppendOnlyFile implements AutoCloseable {
   }
 
   /**
-   * Writes the staged bytes and fsyncs the file.
+   * Writes the bytes that are buffered in memory and fsyncs the file.
    *
-   * @param metadata whether metadata such as timestamps is synced too; the size always is if it is
-   *     needed to read the data
+   * @param metadata whether to also sync metadata such as timestamps; the file size is synced
+   *     either way if it is needed to read the data
    */
   public void fsync(boolean metadata) {
     write();
@@ -291,8 +294,9 @@ public final class AppendOnlyFile implements AutoCloseable {
   }
 
   /**
-   * Like {@link #fsync}, but does not write staged bytes. May be called on any thread while the
-   * owner keeps writing; the owner sees a failure on its next call.
+   * Like {@link #fsync}, but does not first write the bytes that are buffered in memory. May be
+   * called on any thread while the owning thread keeps writing. If the fsync fails, the owning
+   * thread's next operation fails too.
    */
   public void fsyncWritten(boolean metadata) {
     checkNoFsyncFailure();
@@ -319,7 +323,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     position = size;
   }
 
-  /** Closes the file without fsyncing it or writing staged bytes. */
+  /** Closes the file without fsyncing it. Bytes that are still buffered in memory are discarded. */
   @Override
   public void close() {
     releaseStaged();

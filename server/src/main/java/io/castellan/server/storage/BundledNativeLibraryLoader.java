@@ -25,8 +25,9 @@ import org.xerial.snappy.SnappyError;
  * full or mounted {@code noexec}. Thread-safe.
  *
  * <p>A library is extracted into a new directory that only this user can access, and the directory
- * is deleted as soon as the library is loaded. A class whose initializer has failed stays unusable,
- * so each candidate directory is tested before it is used.
+ * is deleted as soon as the library is loaded. Each candidate directory is tested before it is
+ * used. A failed load cannot simply be retried, because the JVM never reruns a static initializer
+ * that has failed.
  */
 public final class BundledNativeLibraryLoader {
   private static final Logger log = LoggerFactory.getLogger(BundledNativeLibraryLoader.class);
@@ -47,7 +48,10 @@ public final class BundledNativeLibraryLoader {
 
   private BundledNativeLibraryLoader() {}
 
-  /** Sets the directories to try after {@code java.io.tmpdir}, in order. They need not exist. */
+  /**
+   * Sets the directories into which native libraries are extracted if {@code java.io.tmpdir} is
+   * unusable. They are tried in order and need not exist.
+   */
   public static void setFallbackDirectories(List<Path> directories) {
     fallbacks = List.copyOf(directories);
   }
@@ -82,9 +86,9 @@ public final class BundledNativeLibraryLoader {
   }
 
   /**
-   * Runs code that loads one of Netty's native libraries, and tells Netty which directory to
-   * extract it to. Netty reads that setting only once, and falls back to pure Java if no directory
-   * is usable.
+   * Runs code that loads one of Netty's native libraries, after setting the directory to which
+   * Netty extracts the library. Netty reads that setting only once. If no directory is usable, the
+   * server falls back to Java NIO.
    */
   public static void loadNetty(Runnable loader) {
     Library netty = new Library("epoll");
@@ -142,8 +146,8 @@ public final class BundledNativeLibraryLoader {
     }
 
     /**
-     * Loads the library. A failure is logged, and is rethrown to later callers for a while without
-     * a retry.
+     * Loads the native library. A failure is logged. For the next 30 seconds, further calls throw
+     * without trying again.
      *
      * @param installed whether the operator has configured a copy that needs no extraction
      * @param loader extracts the library into a directory and loads it
@@ -212,9 +216,10 @@ public final class BundledNativeLibraryLoader {
   }
 
   /**
-   * Returns a name for the temporary extraction directory that looks like a partition directory
-   * marked for deletion. If a crash leaves the directory in one of {@code log.dirs}, both Castellan
-   * and Apache Kafka start normally and delete it.
+   * Returns a name for the temporary directory into which a native library is extracted. The name
+   * has the format of a partition directory that is marked for deletion. So if a crash leaves the
+   * directory in one of {@code log.dirs}, both Castellan and Apache Kafka start normally and delete
+   * it.
    */
   private static String privateName() {
     ThreadLocalRandom random = ThreadLocalRandom.current();

@@ -46,7 +46,7 @@ public final class CheckpointFile {
     write(StandardCharsets.UTF_8.encode(text));
   }
 
-  /** Atomically and durably replaces the contents. */
+  /** Atomically and durably replaces the file's contents with the given bytes. */
   public void write(ByteBuffer bytes) {
     try (FileChannel channel =
         FileChannel.open(

@@ -23,8 +23,8 @@ public final class DurableFileOps {
   }
 
   /**
-   * Applies a change to a directory and fsyncs the directory. The directory is opened before the
-   * change, so that running out of file descriptors changes nothing.
+   * Applies a change to a directory and fsyncs the directory. The directory is opened first, so if
+   * file descriptors have run out, this method fails before making the change.
    */
   private static void changeAndFsync(Path directory, Runnable change) {
     FileChannel opened;

@@ -9,11 +9,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when a file or directory cannot be read, written or trusted. The message names the
+ * Thrown when a file or directory cannot be read or written, or is corrupt. The message names the
  * operation and the path.
  *
- * <p>The directory's owner decides what happens next: a broker takes the log directory offline, and
- * a server that has lost its log stops.
+ * <p>The caller decides what happens next. A broker takes the log directory offline, and a server
+ * that has lost its log stops.
  */
 public class StorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -47,9 +47,9 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * Creates an exception for a failure that leaves the on-disk state unknown. {@link #isFull} is
-   * false for it even if the disk is full; it is true only if the file could not be opened because
-   * file descriptors ran out.
+   * Creates an exception for a failure that leaves the on-disk state unknown. Such a failure must
+   * not be retried, so {@link #isFull} returns false even if the disk is full. It returns true only
+   * if the file could not be opened because file descriptors ran out.
    *
    * @param action the attempted operation, such as {@code fsync}
    */

@@ -9,13 +9,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects client-initiated renegotiation, as Apache Kafka and Apache ZooKeeper do. It would let a
- * client force costly handshakes past the connection limits, and change its certificate after its
- * principal was derived. Owned by the connection's event loop.
+ * Rejects client-initiated TLS renegotiation, as Apache Kafka and Apache ZooKeeper do.
+ * Renegotiation would let a client force costly handshakes that no connection limit restricts. A
+ * client could also change its certificate after its principal was derived. Owned by the
+ * connection's event loop.
  *
- * <p>An engine without enabled cipher suites keeps its session, but fails any further handshake
- * with an alert before doing key exchange. Unlike {@code
- * jdk.tls.rejectClientInitiatedRenegotiation}, this does not affect the rest of the JVM.
+ * <p>After the first handshake, this handler disables all cipher suites of the SSLEngine. The
+ * established session keeps working, but any further handshake fails with an alert before the key
+ * exchange. Unlike {@code jdk.tls.rejectClientInitiatedRenegotiation}, this does not affect the
+ * rest of the JVM.
  */
 final class TlsRenegotiationGuard extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(TlsRenegotiationGuard.class);

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ZkClientPortListener implements AutoCloseable {
   /**
-   * The number of requests passed to the decoder at a time. Decoding only queues a request, so the
-   * backpressure handler does not need to check after each one whether to pause reading.
+   * The number of requests passed to the decoder between two checks of whether to pause reading. A
+   * check after every request is unnecessary, because decoding a request only adds it to a queue.
    */
   private static final int REQUESTS_PER_CHUNK = 32;
 

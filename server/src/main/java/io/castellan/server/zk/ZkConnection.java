@@ -55,9 +55,9 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
 
   /**
    * The number of outstanding requests at which the server stops reading from a connection. It is
-   * high enough for a single pipelining client to fill an fsync batch. Queued responses use little
-   * memory, because they share the data tree's byte arrays and are encoded only while the client is
-   * reading.
+   * high enough that one pipelining client can supply a full batch of writes for each fsync. The
+   * queued responses use little memory: they share the data tree's byte arrays, and are not encoded
+   * until the socket is writable.
    */
   private static final int MAX_OUTSTANDING = 2048;
 
@@ -409,9 +409,9 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
 
   /**
    * Closes the connection after writing the responses and watch events that the ensemble lane has
-   * already queued. The close is always queued as a separate event loop task. Even a caller on the
-   * event loop may be the ensemble lane running inline, and its queued output must be written
-   * first.
+   * already queued. The close is always submitted as a new event loop task, even from the event
+   * loop's own thread. That thread may be running the ensemble lane's tasks, whose queued output
+   * must be written first.
    */
   @Override
   public void close() {

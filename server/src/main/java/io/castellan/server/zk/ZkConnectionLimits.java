@@ -11,7 +11,7 @@ final class ZkConnectionLimits {
   private final ConcurrentHashMap<String, Integer> countByAddress = new ConcurrentHashMap<>();
   private final AtomicInteger totalCount = new AtomicInteger();
 
-  /** Creates the limits. A limit of 0 means unlimited. */
+  /** Creates the per-address and total connection limits. A limit of 0 means unlimited. */
   ZkConnectionLimits(int maxPerAddress, int maxTotal) {
     this.maxPerAddress = maxPerAddress;
     this.maxTotal = maxTotal;
@@ -40,7 +40,7 @@ final class ZkConnectionLimits {
     return null;
   }
 
-  /** Releases the slot of an accepted connection that has closed. */
+  /** Decrements the total and per-address connection counts when an accepted connection closes. */
   void release(String address) {
     totalCount.decrementAndGet();
     countByAddress.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);

@@ -84,10 +84,10 @@ final class ZkFrameWriter extends ChannelOutboundHandlerAdapter {
   }
 
   /**
-   * Closes the connection if the client has left too much output unread. Only watch events can
-   * exceed the limit, because responses are not written while the channel is unwritable. The buffer
-   * about to be written is not counted, since one response, such as a long child list, may be
-   * larger than the limit.
+   * Closes the connection if the client has left too much output unread. Only watch events can pile
+   * up that far, because responses are held back while the channel is unwritable. The buffer that
+   * is about to be written is not counted, because a single response, such as a long list of
+   * children, is allowed to exceed the limit.
    */
   private void closeIfClientNotReading(ChannelHandlerContext context) {
     ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();

@@ -125,10 +125,11 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * The components that take a request from a client to the transaction log and the data tree.
+   * The components through which a client's request passes on its way to the transaction log and
+   * the data tree.
    *
-   * @param preparerFactory creates a {@link ZkTxnPreparer} that uses the given role's session
-   *     validator
+   * @param preparerFactory creates a {@link ZkTxnPreparer} from the session validator of the
+   *     server's current role, such as leader or standalone
    */
   private record Pipeline(
       ZkWritePipeline ensemble,
@@ -247,8 +248,9 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Creates the lanes without starting them. They close in reverse order of creation, which is the
-   * order of the write pipeline: admin, ensemble, transaction log, snapshot.
+   * Creates the lanes without starting them. They close in reverse order of creation: admin,
+   * ensemble, transaction log, snapshot. Each lane thus stops before the lane to which it passes
+   * writes.
    */
   private Lanes createLanes() {
     Lane snapshot = newLane("zk-snapshot");

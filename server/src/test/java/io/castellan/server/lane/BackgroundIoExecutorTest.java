@@ -51,7 +51,7 @@ class BackgroundIoExecutorTest {
   }
 
   @Test
-  void taskSubmittedAfterQueueIsEmptiedIsAlsoDelayedByOneSecond() {
+  void idleExecutorDelaysEachNewTaskByOneSecond() {
     executor.execute(() -> ran.add(1));
     advanceMs(1000);
     executor.execute(() -> ran.add(2));

@@ -98,7 +98,7 @@ class LaneTest {
   }
 
   @Test
-  void tasksAddedWithEnqueueRunOnceWakeIsCalled() throws Exception {
+  void enqueuedTasksRunAfterLaneIsWoken() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     for (int round = 0; round < 1000; round++) {
@@ -164,7 +164,7 @@ class LaneTest {
   }
 
   @Test
-  void inlineTaskSubmittedAfterLaneThreadOnlyTaskAlsoRunsOnLaneThread() throws Exception {
+  void executeInlineQueuesTaskBehindPendingTaskThatRequiresLaneThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -229,7 +229,7 @@ class LaneTest {
   }
 
   @Test
-  void taskSeesCallersExecutorOnlyWhenItWasPassedToExecuteInline() throws Exception {
+  void exposesExecutorPassedToExecuteInlineOnlyToThatCallsTask() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -247,7 +247,7 @@ class LaneTest {
   }
 
   @Test
-  void threadThatCallsExecuteInlineAlsoRunsTasksQueuedDuringTheCall() throws Exception {
+  void executeInlineAlsoRunsNewlyQueuedTasksOnCallingThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     List<String> ran = new ArrayList<>();
     lane.onDrained(

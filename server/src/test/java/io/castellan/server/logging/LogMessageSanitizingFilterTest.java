@@ -129,7 +129,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void loggerNamePrefixesInRateLimitRulesMatchExistingClassesOrPackages() {
+  void rateLimitRulesReferOnlyToExistingClassesAndPackages() {
     List<String> missing =
         Stream.concat(
                 LogMessageSanitizingFilter.UNLIMITED.stream(),
@@ -183,7 +183,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void untrackedLogStatementsShareOneRateLimitOnceTrackingTableIsFull() {
+  void limitsTotalOutputWhenThousandsOfDistinctMessagesAreLogged() {
     for (int i = 0; i < 5000; i++) {
       log.warn("preformatted " + i);
     }
@@ -191,7 +191,7 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
-  void doesNotRateLimitAuditLogStorageMessagesOrLoggersSetToDebug() {
+  void doesNotRateLimitAuditLoggerStorageLoggersOrLoggersAtDebugLevel() {
     log.setLevel(Level.DEBUG);
     for (int i = 0; i < 10; i++) {
       context.getLogger("org.apache.zookeeper.audit.Slf4jAuditLogger").info("operation=delete");

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 /** Tests which connections a listener admits when file descriptors run short. */
 class ConnectionAdmissionHandlerTest {
   /**
-   * The expected limit on client connections with 1,024 file descriptors and two cores. The budget
-   * subtracts a general reserve of 136, another 128 for new log files, and 16 for each of the three
-   * connection types that take priority over clients.
+   * The expected limit on client connections for a process with 1,024 file descriptors and two
+   * cores. Of the 1,024, the server reserves 136 for general use, 128 for new log files, and 16 for
+   * each of the three connection types that take priority over clients.
    */
   private static final int CLIENTS = 712;
 

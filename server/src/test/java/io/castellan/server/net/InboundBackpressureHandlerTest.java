@@ -220,7 +220,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void largeRequestThatDecodesSlowlyDelaysOnlyNextLargeRequest() {
+  void slowLargeRequestDelaysNextLargeRequestButNotSmallRequests() {
     TestConnection connection = new TestConnection(10);
     List<Integer> chunkBytes = new ArrayList<>();
     connection

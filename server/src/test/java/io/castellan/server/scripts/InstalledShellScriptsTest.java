@@ -23,9 +23,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the scripts in a mock installation: a copy of the scripts, an empty jar, and a fake java
- * that records its arguments. When started as a daemon, the fake java creates the file that signals
- * a completed startup and keeps running.
+ * Tests the scripts in a mock installation: a copy of the scripts, an empty jar, and a fake {@code
+ * java} executable that records its arguments. When started as a daemon, the fake {@code java}
+ * creates the readiness file that the scripts wait for, and then keeps running.
  */
 @EnabledOnOs({OS.LINUX, OS.MAC})
 class InstalledShellScriptsTest {
@@ -81,9 +81,9 @@ class InstalledShellScriptsTest {
   }
 
   /**
-   * Castellan's ZooKeeper scripts are drop-in replacements for Apache ZooKeeper's. If they fell
-   * back to the sample config, the server would serve an empty data tree to the clients of an
-   * existing ensemble.
+   * The scripts must fail if zoo.cfg is missing. If they fell back to the sample config, a server
+   * migrated from Apache ZooKeeper would start with an empty data tree and serve it to existing
+   * clients.
    */
   @Test
   void zkScriptsDoNotFallBackToSampleConfig() throws Exception {
@@ -197,8 +197,9 @@ class InstalledShellScriptsTest {
   }
 
   /**
-   * The scripts must omit their default flags, because a JVM with two collectors does not start and
-   * a default -Xmx would override the operator's MaxRAMPercentage.
+   * When the operator sets heap or GC flags, the scripts must omit their own defaults. A JVM with
+   * two garbage collectors selected does not start, and a default -Xmx would override the
+   * operator's MaxRAMPercentage.
    */
   @Test
   void operatorHeapAndGcFlagsReplaceDefaults() throws Exception {

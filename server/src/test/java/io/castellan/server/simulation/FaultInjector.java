@@ -20,7 +20,7 @@ public final class FaultInjector {
     this.network = network;
   }
 
-  /** Schedules the next fault, starting the injection. */
+  /** Starts injecting faults by scheduling the first one after a random delay. */
   public void start() {
     simulation.after(simulation.between(0, MAX_FAULT_INTERVAL_MS), this::injectFault);
   }

@@ -22,10 +22,11 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.PBEParameterSpec;
 
 /**
- * Fuzzes the PEM parser, which may throw only checked exceptions because {@link KeyStoreLoader}
- * turns only those into config errors.
+ * Fuzzes the PEM parser. The parser must not throw unchecked exceptions, because {@link
+ * KeyStoreLoader} converts only checked exceptions into config errors.
  *
- * <p>The input is PEM text, or a byte that selects a label followed by the DER bytes of that block.
+ * <p>An input is either PEM text or a binary description of one PEM block. In the binary form, the
+ * first byte selects the label, such as CERTIFICATE, and the rest is the DER content.
  */
 class PemFuzzTest implements FuzzTarget {
   private static final List<String> LABELS =

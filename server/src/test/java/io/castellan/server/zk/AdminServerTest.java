@@ -336,7 +336,7 @@ class AdminServerTest {
   }
 
   @Test
-  void rejectsEnsembleSchemeAsAuthentication() throws Exception {
+  void rejectsAuthorizationHeaderThatUsesEnsembleAuthScheme() throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put(
         "authProvider.ensemble", "org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider");
@@ -346,7 +346,7 @@ class AdminServerTest {
   }
 
   @Test
-  void restoresOwnSnapshotWithDigestDisabled() throws Exception {
+  void snapshotAndRestoreWorkWhenDataTreeDigestIsDisabled() throws Exception {
     Map<String, String> settings = new TreeMap<>(ADMIN);
     settings.put("digest.enabled", "false");
     settings.put("admin.rateLimiterIntervalInMS", "0");

@@ -92,8 +92,9 @@ class WatchFanOutTest {
   }
 
   /**
-   * Returns the most CPU time that any server thread used while one getData call was in progress.
-   * CPU time is used because wall-clock time depends on the machine's other load.
+   * Measures the worst stall that a reading client sees: the most CPU time that any server thread
+   * used during a single getData call. CPU time is measured because wall-clock time depends on the
+   * machine's other load.
    */
   private static long longestReadDuring(
       List<RawZkClient> watchers, ZooKeeper writer, ZooKeeper reader) throws Exception {

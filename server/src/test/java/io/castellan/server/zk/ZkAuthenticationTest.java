@@ -65,7 +65,7 @@ class ZkAuthenticationTest {
   }
 
   @Test
-  void configuredSuperUserGetsSuperId() throws Exception {
+  void configuredSuperUserGainsSuperSchemeIdentityAfterSaslLogin() throws Exception {
     Map<String, String> settings = saslConfig(Map.of("superUser.1", "bob"));
     try (TestZkServer server = TestZkServer.start(directory, settings);
         RawZkClient client = connect(server)) {
@@ -118,7 +118,7 @@ class ZkAuthenticationTest {
   }
 
   @Test
-  void saslResponseIsEmptyWithoutJaasSection() throws Exception {
+  void saslRequestGetsNullTokenIfServerHasNoJaasConfig() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         RawZkClient client = connect(server)) {
       client.send(0, OpCode.SASL, new Sasl.Request(new byte[0])::write);
@@ -188,7 +188,7 @@ class ZkAuthenticationTest {
   }
 
   @Test
-  void missingNamedJaasSectionFailsStartup() throws Exception {
+  void startupFailsIfConfiguredJaasSectionIsMissing() throws Exception {
     Map<String, String> settings = saslConfig(Map.of("sasl.serverconfig", "Other"));
     ConfigException error =
         assertThrows(ConfigException.class, () -> TestZkServer.start(directory, settings).close());

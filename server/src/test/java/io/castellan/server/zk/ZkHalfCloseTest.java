@@ -125,7 +125,7 @@ class ZkHalfCloseTest {
     assertTrue(text(client, portFor(client), "mntr\n").contains("zk_server_state\tstandalone\n"));
   }
 
-  /** Sends more requests than the HTTP codec's pipelining limit. */
+  /** Sends 200 pipelined requests, which is more than Netty's HTTP codec accepts at once. */
   @ParameterizedTest
   @EnumSource
   void respondsToAllPipelinedHttpRequestsWhenClientHalfClosesMidRequest(HalfClosingClient client)

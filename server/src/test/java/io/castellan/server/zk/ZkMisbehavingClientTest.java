@@ -126,7 +126,7 @@ class ZkMisbehavingClientTest {
   }
 
   @Test
-  void undecodableBodyReturnsMarshallingErrorAndKeepsConnection() throws Exception {
+  void malformedRequestReturnsMarshallingErrorAndConnectionStaysOpen() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory);
         RawZkClient client = connect(server)) {
       client.send(1, OpCode.GET_DATA, writer -> writer.writeInt(Integer.MAX_VALUE));

@@ -158,7 +158,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void removingRecursiveWatchDoesNotRemoveWatchOnAnotherEquallyLongPath() throws Exception {
+  void removingRecursiveWatchKeepsWatchOnOtherPathOfSameLength() throws Exception {
     TestZkServer.EventRecorder events = new TestZkServer.EventRecorder();
     client.multi(List.of(create("/a"), create("/b")));
     client.addWatch("/a", events, AddWatchMode.PERSISTENT_RECURSIVE);

@@ -74,8 +74,8 @@ final class AdminServerStatusCommands {
   }
 
   /**
-   * Returns the standalone versions of the AdminServer commands that report on the ensemble, such
-   * as {@code leader} and {@code observers}.
+   * Returns the implementations that a standalone server uses for ensemble-related AdminServer
+   * commands, such as {@code leader} and {@code observers}.
    */
   private static List<AdminServerCommand> standaloneCommands() {
     return List.of(
@@ -185,8 +185,8 @@ final class AdminServerStatusCommands {
   }
 
   /**
-   * Runs the {@code monitor} command. If the server has no quorum, it returns HTTP status 500;
-   * Apache ZooKeeper does so only for this command.
+   * Runs the {@code monitor} command, which responds with HTTP status 500 if the server has no
+   * quorum. In Apache ZooKeeper, this is the only command that uses status 500 in that case.
    */
   private void monitor(HttpRequestContext call, Consumer<AdminServerCommandResponse> response) {
     context.query(

@@ -69,7 +69,10 @@ final class FourLetterStatFormatter {
         proposalSizesLine(ensemble));
   }
 
-  /** Returns the proposal sizes line on a leader, and an empty string otherwise. */
+  /**
+   * Returns the "Proposal sizes last/min/max" output line on a leader, and an empty string
+   * otherwise.
+   */
   private static String proposalSizesLine(ZkWritePipeline ensemble) {
     QuorumPeerMonitoringView peers = ensemble.peerView();
     if (peers == null || !(ensemble.role() instanceof ZabLeaderRole)) {
@@ -90,7 +93,10 @@ final class FourLetterStatFormatter {
     return ensemble.tree().image().count() + 1;
   }
 
-  /** Returns the average latency, which is in whole milliseconds before ZooKeeper 3.6. */
+  /**
+   * Returns the average request latency for the output format of the given ZooKeeper release.
+   * Releases before 3.6 report whole milliseconds.
+   */
   static Number average(TextRelease release, ZkRequestLatencyStats latency) {
     return release.isFrom(TextRelease.R3_9)
         ? (Number) averageMs(latency)
@@ -105,8 +111,8 @@ final class FourLetterStatFormatter {
 
   /**
    * Returns a connection's line of {@code stat} or {@code cons} output, without the closing
-   * parenthesis. The number in brackets imitates NIO interest ops: 1 while the server reads
-   * requests, and 0 after a four-letter word.
+   * parenthesis. After the client's address, Apache ZooKeeper prints the socket's NIO interest ops
+   * in brackets. This method prints [0] if the client sent a four-letter word, and [1] otherwise.
    */
   private static String connectionPrefix(ZkServerConnectionState client) {
     ZkConnectionStats stats = client.stats();

@@ -11,7 +11,7 @@ import io.castellan.server.metrics.SummaryMetricSnapshot;
  * one value per key, such as per namespace, the key is prefixed to the metric name.
  */
 final class MntrMetricsFlattener {
-  /** Receives the flattened metrics in order. */
+  /** A callback that receives each name-value pair that {@code mntr} reports, in output order. */
   interface Sink {
     /** Accepts one metric, whose value is a long or a double. */
     void accept(String name, Number value);

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
  * The server components that four-letter words, the AdminServer and JMX report on.
  *
  * @param background the executor that reads directories and formats long output
- * @param clients the connected clients; like {@code ensemble}, owned by the ensemble lane
+ * @param clients the connected clients, which only the ensemble lane may access
+ * @param ensemble the write pipeline, which only the ensemble lane may access
  * @param startedMs the server's start time on the lane's monotonic clock
  */
 public record ZkAdminCommandContext(

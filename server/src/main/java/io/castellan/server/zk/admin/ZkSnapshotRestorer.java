@@ -71,8 +71,8 @@ public final class ZkSnapshotRestorer {
   }
 
   /**
-   * Returns a snapshot writer whose output the {@code restore} command always accepts, regardless
-   * of the server's snapshot configuration.
+   * Returns a writer for the snapshots that are sent to admin clients. The {@code restore} command
+   * accepts their format regardless of the server's snapshot configuration.
    */
   ZkSnapshotPersister writer() {
     return directories::writeSnapshotToSend;

@@ -38,9 +38,10 @@ public record ZkAclChecker(boolean skipAcl, ZkAuthSchemeRegistry schemes) {
   }
 
   /**
-   * Returns whether any identity has the {@code super} scheme. The id is ignored, because Apache
-   * ZooKeeper forwards the writes of an X.509 super user with the certificate subject as the id. A
-   * client cannot claim this scheme, because no authentication provider has that name.
+   * Returns whether any identity has the {@code super} scheme. Only the scheme is compared, because
+   * the id varies: an Apache ZooKeeper follower uses the certificate subject as the id of an X.509
+   * super user. A client cannot claim this scheme, because no authentication provider is named
+   * {@code super}.
    */
   private static boolean isSuper(List<Id> identities) {
     for (int i = 0; i < identities.size(); i++) {
@@ -56,8 +57,8 @@ public record ZkAclChecker(boolean skipAcl, ZkAuthSchemeRegistry schemes) {
    *
    * @param error why the ACL is rejected, or {@link KeeperError#OK}
    * @param acl the ACL to store; empty if it is rejected
-   * @param expansionBytes approximate size of the entries that replaced {@code auth}; above the
-   *     caller's limit if that is why the ACL is rejected
+   * @param expansionBytes the approximate size of the entries that the {@code auth} scheme expanded
+   *     to; it exceeds the caller's limit if the ACL was rejected as too large
    */
   public record ResolvedAcl(KeeperError error, List<Acl> acl, long expansionBytes) {
     private static final ResolvedAcl OPEN = new ResolvedAcl(KeeperError.OK, Acl.OPEN, 0);
@@ -114,9 +115,9 @@ public record ZkAclChecker(boolean skipAcl, ZkAuthSchemeRegistry schemes) {
   }
 
   /**
-   * Returns whether Apache ZooKeeper would reject this ACL with a marshalling error. Apache
-   * ZooKeeper removes duplicate entries before it validates an ACL, and that step fails if it
-   * compares a null scheme or id with an earlier entry.
+   * Returns whether Apache ZooKeeper would reject this ACL with a marshalling error. That happens
+   * while it removes duplicate entries, before validation: comparing an entry that has a null
+   * scheme or id with an earlier entry throws an exception.
    */
   private static boolean hasNullInDuplicate(List<Acl> acl) {
     if (acl.size() < 2) {

@@ -35,8 +35,8 @@ public interface ZkAuthScheme {
   boolean matches(String clientId, String aclId);
 
   /**
-   * Returns whether ids of this scheme identify a user, so that they replace {@code auth} in an
-   * ACL.
+   * Returns whether ids of this scheme identify a user. An ACL entry with the {@code auth} scheme
+   * expands to the client's ids of such schemes.
    */
   boolean isAuthenticated();
 }

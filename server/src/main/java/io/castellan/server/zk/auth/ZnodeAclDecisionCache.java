@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Caches permission checks against long ACLs, so that a request that names the same znode many
- * times scans its ACL once. The cache keeps the ACLs alive, so its owner clears it after each batch
- * of work. Owned by one thread.
+ * Caches the results of permission checks on ACLs with many entries. A request that accesses the
+ * same znode many times then scans the ACL only once. Cached entries keep ACLs from being garbage
+ * collected, so the caller clears the cache after each batch of work. Owned by one thread.
  */
 public final class ZnodeAclDecisionCache {
   /**

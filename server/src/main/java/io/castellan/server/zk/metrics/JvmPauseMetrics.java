@@ -7,7 +7,10 @@ import io.castellan.server.metrics.SummaryMetric;
 public final class JvmPauseMetrics {
   private final SummaryMetric pauseMs;
 
-  /** Registers the metric. Called only if the pause monitor is enabled. */
+  /**
+   * Registers the {@code jvm_pause_time_ms} metric. Called only if the JVM pause monitor is
+   * enabled.
+   */
   public JvmPauseMetrics(MetricRegistry registry) {
     pauseMs = registry.summary("jvm_pause_time_ms", SummaryMetric.Detail.ADVANCED);
   }

@@ -129,7 +129,7 @@ public final class ZkRequestProcessingMetrics {
     closeSessionPrepMs.addMillis(elapsedNanos);
   }
 
-  /** Counts the outstanding changes that a newly prepared transaction adds. */
+  /** Counts the znode changes of a transaction that has been prepared but not yet applied. */
   public void onPrepared(int changes) {
     changesQueued.add(changes);
   }
@@ -137,7 +137,7 @@ public final class ZkRequestProcessingMetrics {
   /**
    * Records that a transaction was applied.
    *
-   * @param changes the number of prepared znode changes that are no longer outstanding as a result
+   * @param changes the number of znode changes in the transaction
    * @param sincePreparedMs the wall-clock time since the transaction was prepared
    */
   public void onApplied(int changes, long sincePreparedMs) {

@@ -12,12 +12,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes transactions from the ensemble lane to the txnlog lane, and fsync completions back.
+ * Passes transactions from the ensemble lane to the txnlog lane, and reports completed fsyncs back.
  *
- * <p>Transactions accumulate while the ensemble lane drains its queue and are handed off in one
- * task. One fsync then covers everything appended since the previous one. If the disk is faster
- * than the hand-off, the calling thread may borrow the txnlog lane; see {@link
- * FsyncLatencyTracker}.
+ * <p>Transactions accumulate while the ensemble lane drains its queue, and are then passed on in
+ * one task. One fsync covers everything appended since the previous one. If an fsync takes less
+ * time than waking the txnlog thread, the calling thread may append and fsync the transactions
+ * itself; see {@link FsyncLatencyTracker}.
  */
 final class AsyncZkTxnLogAppender {
   /**
@@ -99,8 +99,8 @@ final class AsyncZkTxnLogAppender {
   }
 
   /**
-   * Hands off the queued transactions, letting the calling thread fsync them if the disk is fast.
-   * Called on the ensemble lane.
+   * Passes the queued transactions to the txnlog lane. If the disk is fast, the calling thread
+   * appends and fsyncs them itself. Called on the ensemble lane.
    */
   void handOffOrRunInline() {
     handOff(appender.fsyncLatency().isFast() ? ensemble.inlineCallerExecutor() : null);

@@ -3,9 +3,9 @@ package io.castellan.server.zk.pipeline;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures how long event loops were blocked while they ran a lane's tasks, such as an fsync, on
- * their own thread. The thread that is running the lane records each interval, and one other thread
- * collects the sum. Intervals below 100 ms are ignored, however many there are.
+ * Measures how long event loop threads were blocked by running a lane's tasks, such as an fsync.
+ * The thread that runs the task records each blocked interval, and a single reader thread collects
+ * the total. Intervals below 100 ms are ignored, however many there are.
  */
 final class EventLoopBlockedTimeTracker {
   private static final long MIN_BLOCKED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

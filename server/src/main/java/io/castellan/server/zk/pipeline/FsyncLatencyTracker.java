@@ -1,11 +1,13 @@
 package io.castellan.server.zk.pipeline;
 
 /**
- * Tracks whether an fsync of the transaction log is faster than a hand-off to another thread and
- * back. Updated by the thread that holds the txnlog lane; {@link #isFast} is thread-safe.
+ * Tracks whether an fsync of the transaction log takes less time than passing work to another
+ * thread and back. If so, an event loop may run the fsync itself. Updated on the txnlog lane;
+ * {@link #isFast} is thread-safe.
  *
- * <p>An event loop that fsyncs inline delays unrelated clients. A slow fsync therefore disables
- * inline fsyncs for 1000 times its duration, which limits such stalls to 0.1% of the time.
+ * <p>An event loop that runs an fsync delays its other clients. After a slow fsync, the disk
+ * therefore counts as slow for 1000 times that fsync's duration. This limits such stalls to 0.1% of
+ * the time.
  */
 final class FsyncLatencyTracker {
   /**
@@ -30,7 +32,7 @@ final class FsyncLatencyTracker {
   private boolean penalized;
   private volatile boolean fast;
 
-  /** Returns whether the next fsync is expected to be fast enough to run inline. */
+  /** Returns whether the next fsync is expected to be fast enough to run on the calling thread. */
   boolean isFast() {
     return fast;
   }

@@ -7,10 +7,10 @@ import java.util.concurrent.TimeUnit;
  * Decides how long to delay an fsync of the transaction log so that it covers more writes. Owned by
  * the txnlog lane.
  *
- * <p>When writes are concurrent, an fsync is delayed until three average fsync times have passed
- * since the previous one, up to 750 microseconds. This saves system calls and thread wake-ups at a
- * latency comparable to a busy disk's. A single synchronous client never waits, and neither does a
- * large batch.
+ * <p>When writes are concurrent, consecutive fsyncs are spaced apart by three times the average
+ * fsync latency, but by at most 750 microseconds. This saves system calls and thread wake-ups, and
+ * adds about as much latency as a busy disk would. The fsync is never delayed for a single
+ * synchronous client, or when many writes are already waiting.
  */
 public final class GroupCommitPolicy {
   /** Batch size at which the fsync is no longer delayed. */

@@ -5,17 +5,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when a leader sends the writes that it has prepared as a batch of proposals. Every batch,
- * however small, costs each server an fsync and several thread wake-ups. Owned by the ensemble
- * lane.
+ * Decides when a leader sends its prepared writes as a batch of proposals. Every batch, however
+ * small, costs each server an fsync and several thread wake-ups. Owned by the ensemble lane.
  *
- * <p>As in Nagle's algorithm, writes are held while the previous batch is uncommitted. They are
- * then held until each session has submitted as many new writes as it had in that batch, which both
- * synchronous and pipelining clients do promptly. No write is held longer than two milliseconds
- * after the previous batch was sent, and a single synchronous client never waits.
+ * <p>As in Nagle's algorithm, new writes are held until the previous batch is committed. The leader
+ * then waits until each session has submitted as many new writes as it had in the previous batch.
+ * Both synchronous and pipelining clients submit them promptly. All waiting ends two milliseconds
+ * after the previous batch was sent. A single synchronous client never waits.
  *
- * <p>Fewer batches also reduce tail latency on disks with an IOPS limit, which stall when the limit
- * is reached.
+ * <p>Fewer batches also reduce tail latency on disks that stall at an IOPS limit.
  */
 final class ProposalBatchPolicy {
   static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);

@@ -18,13 +18,12 @@ import org.jspecify.annotations.Nullable;
  * The client side of quorum SASL: authenticates this server to a peer, then removes itself from the
  * pipeline. Owned by the connection's event loop.
  *
- * <p>On an election port, the initial message with the server's ID and address is sent before
- * authentication; on a quorum port, authentication comes first. The handler tells the two apart by
- * the first bytes written.
+ * <p>On an election port, an initial message with the server's ID and address is sent before
+ * authentication. On a quorum port, authentication comes first. The handler recognizes the kind of
+ * port from the first bytes written.
  *
- * <p>The write of the initial message is reported as complete only after authentication. The sender
- * may close the connection as soon as that write completes, and Apache ZooKeeper treats a close
- * during authentication as a failure.
+ * <p>The initial message's write promise completes only after authentication. Otherwise the sender
+ * could close the connection during authentication, which Apache ZooKeeper treats as a failure.
  */
 final class QuorumAuthClientHandler extends ChannelDuplexHandler {
   /**

@@ -138,9 +138,10 @@ final class QuorumAuthHandler extends ByteToMessageDecoder {
   }
 
   /**
-   * If SASL is optional, passes the peer's buffered initial election message to the next handler
-   * when the connection closes. A peer with a lower server id sends that message and disconnects
-   * without authenticating, so that this server connects back.
+   * Called when the connection closes. If SASL is optional, passes the peer's buffered initial
+   * election message to the next handler. A peer with a lower server id sends that message and
+   * disconnects without authenticating. This server must still see the message, so that it connects
+   * back.
    */
   @Override
   protected void decodeLast(ChannelHandlerContext context, ByteBuf in, List<Object> out)

@@ -20,10 +20,10 @@ public interface QuorumModeZabActionExecutor {
   void onDigestMismatch(long zxid);
 
   /**
-   * Sends the buffered messages. Called on the ensemble lane.
+   * Sends the buffered Zab messages to the other servers. Called on the ensemble lane.
    *
-   * @param all whether to include proposals held for batching; see {@link
-   *     ZkWritePipeline#isHeldForBatching}
+   * @param all whether to also send the proposals that the leader is delaying to form a larger
+   *     batch; see {@link ZkWritePipeline#isHeldForBatching}
    */
   void flush(boolean all);
 

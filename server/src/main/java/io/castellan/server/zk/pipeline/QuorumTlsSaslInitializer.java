@@ -26,9 +26,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS and SASL between the servers of an ensemble. Either can be enabled or disabled with rolling
- * restarts: first all servers accept both modes, then each uses the new one, and finally the old
- * one is rejected.
+ * Sets up TLS and SASL between the servers of an ensemble. Each can be enabled or disabled with
+ * three rolling restarts. First, all servers accept both secured and unsecured connections. Next,
+ * they switch their outgoing connections to the new mode. Finally, they reject the old mode.
  */
 public final class QuorumTlsSaslInitializer implements ChannelSecurityInitializer {
   /** The protocol and server name that both sides include in the DIGEST-MD5 hash. */

@@ -82,8 +82,8 @@ public final class TxnLogAppender {
   }
 
   /**
-   * Waits for more writes to share the fsync, as long as the policy allows and writes keep
-   * arriving.
+   * Delays the fsync so that it covers more writes. The wait ends when the group commit policy
+   * allows no further delay, or when no more writes arrive.
    */
   private void lingerForBatch(int batchSize) {
     int previousCount = 0;

@@ -77,8 +77,8 @@ final class ZabMessageAndTxnFlusher {
   }
 
   /**
-   * Called when the delay for batching proposals ends. It does not send them itself: after running
-   * any task, including this one, the lane checks whether the delayed proposals are due.
+   * Called when the delay for batching proposals ends. This method need not send the proposals,
+   * because the lane checks whether they are due after it has run this task.
    */
   private void onTimer() {
     timerScheduled = false;

@@ -13,6 +13,9 @@ public interface ZkWriteCallback {
    */
   void onApplied(PreparedZkTxn txn);
 
-  /** Called on the ensemble lane when the outcome is unknown because the leader was lost. */
+  /**
+   * Called on the ensemble lane when this server has lost its leader and cannot know whether the
+   * write was committed.
+   */
   default void onLost() {}
 }

@@ -120,7 +120,7 @@ public final class FaultyDisk {
     return List.copyOf(operations);
   }
 
-  /** Returns the number of matching operations so far. */
+  /** Returns how many of the recorded file operations match the predicate. */
   public synchronized long count(Predicate<SimulatedFileOperation> matcher) {
     return operations.stream().filter(matcher).count();
   }

@@ -143,7 +143,7 @@ class FaultyDiskTest {
   }
 
   @Test
-  void crashReplayIncludesFilesThatExistedBeforeJournalStarted() throws IOException {
+  void simulatedPowerLossRestoresOriginalContentOfPreexistingFile() throws IOException {
     Files.createDirectory(real.resolve("d"));
     Files.writeString(real.resolve("d/file"), "before");
     FaultyDisk disk = disk();

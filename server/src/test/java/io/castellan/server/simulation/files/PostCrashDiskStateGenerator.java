@@ -122,10 +122,11 @@ public final class PostCrashDiskStateGenerator {
   }
 
   /**
-   * Reconstructs the directory after a power loss that also preserves random unsynced pages and a
-   * random prefix of the unsynced directory changes.
+   * Reconstructs the directory as a power loss could leave it when some unsynced changes have
+   * reached the disk. A random subset of the unsynced pages survives, as do the first n unsynced
+   * directory changes, for a random n.
    *
-   * @param seed the seed for those choices
+   * @param seed the seed for the random choices
    */
   public void afterPowerLoss(long seed, Path target) throws IOException {
     RandomGenerator random = new Random(seed);

@@ -11,8 +11,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ordered record of every change to a {@link FaultyDisk}, starting from initial contents that
- * count as fsynced. A crash point is a number of changes. Thread-safe.
+ * The ordered record of every change to a {@link FaultyDisk}. The disk's initial contents count as
+ * fsynced. The point of a simulated crash is given as the number of changes recorded before it.
+ * Thread-safe.
  */
 public final class SimulatedDiskJournal {
   private final Path root;

@@ -66,7 +66,7 @@ class ProposalBatchPolicyTest {
   }
 
   @Test
-  void holdsBatchUntilPipeliningSessionSubmitsAsManyWritesAsBefore() {
+  void delaysBatchUntilEachSessionSendsAsManyWritesAsInPreviousBatch() {
     plan(ALICE);
     plan(ALICE);
     plan(BOB);

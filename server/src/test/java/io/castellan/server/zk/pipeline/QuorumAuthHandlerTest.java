@@ -108,7 +108,7 @@ class QuorumAuthHandlerTest {
   }
 
   @Test
-  void forwardsInitialElectionMessageOfUnauthenticatedPeerThatDisconnectsWhenSaslIsOptional() {
+  void optionalSaslStillDeliversElectionMessageFromPeerThatDisconnectsImmediately() {
     EmbeddedChannel optional = newServerChannel(false);
     optional.writeInbound(bytes(HELLO));
     optional.finish();

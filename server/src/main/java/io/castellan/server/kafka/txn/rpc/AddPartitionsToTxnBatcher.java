@@ -12,9 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Batches partition verification and add requests per producer. While one request is in flight,
- * later ones wait and are sent together. A transaction that writes to many partitions thus starts
- * with two coordinator log records instead of one per partition. Thread-safe.
+ * Batches each producer's AddPartitionsToTxn requests, which verify or add partitions. While one
+ * request is in flight, later ones wait and are then sent together. Adding many partitions to a
+ * transaction thus writes two records to the coordinator's log (one for the first partition and one
+ * for the rest) instead of one per partition. Thread-safe.
  */
 final class AddPartitionsToTxnBatcher {
 
@@ -53,9 +54,9 @@ final class AddPartitionsToTxnBatcher {
   }
 
   /**
-   * Submits a request for one partition.
+   * Submits an AddPartitionsToTxn request for one partition, which may be batched with others.
    *
-   * @param callback called on any thread
+   * @param callback receives the partition's error code, on any thread
    */
   void submit(BatchKey key, TopicPartition partition, Consumer<ErrorCode> callback) {
     PendingRequest request = new PendingRequest(partition, callback);

@@ -48,7 +48,7 @@ public final class AddPartitionsToTxnChannel {
     this.channel = new InterBrokerRequestBatcher<>(client, loop, new AddPartitionsProtocol());
   }
 
-  /** Queues a request. Thread-safe. */
+  /** Queues an AddPartitionsToTxn request for the next batch. Thread-safe. */
   void submit(
       AddPartitionsToTxnBatcher.BatchKey key,
       List<TopicPartition> partitions,

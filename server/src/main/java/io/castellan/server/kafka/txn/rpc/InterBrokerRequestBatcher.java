@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the requests of one API to one other broker. One request is in flight at a time, and
- * entries that arrive in the meantime are batched into the next, in order. Owned by the client's
- * event loop.
+ * Sends batched requests of one Kafka API to one other broker. Only one request is in flight at a
+ * time. Entries, such as transaction markers, that are submitted in the meantime go into the next
+ * request, in order. Owned by the client's event loop.
  *
  * @param <K> the key by which the response identifies an entry
  * @param <E> an entry of a request, with its callback
@@ -92,7 +92,7 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
     this.apiVersion = new ApiVersionNegotiator(client, protocol.api(), protocol.maxVersion());
   }
 
-  /** Queues an entry for sending. Thread-safe. */
+  /** Queues an entry to be sent to the other broker in a batched request. Thread-safe. */
   void submit(E entry) {
     loop.execute(
         () -> {

@@ -72,9 +72,9 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
       if (led != null && led.role().isLeader()) {
         appender.append(led, marker, error -> collector.add(partition, outcomeOf(error)));
       } else if (partitionImage == null) {
-        // If the partition is missing from the metadata, it was either deleted or this broker has
-        // not received any metadata yet. The broker has received metadata if it knows the
-        // transaction state topic.
+        // The partition is missing from the metadata. If the metadata contains the transaction
+        // state topic, the partition was deleted and needs no marker. Otherwise this broker has not
+        // received any metadata yet, so retry later.
         boolean deleted = image.topic(TransactionStateTopic.NAME) != null;
         collector.add(partition, deleted ? TxnMarkerOutcome.DONE : TxnMarkerOutcome.RETRY);
       } else {
@@ -94,7 +94,10 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
         });
   }
 
-  /** Maps a marker append error to its outcome. */
+  /**
+   * Classifies the error code from writing a transaction marker, which tells the coordinator
+   * whether to retry.
+   */
   static TxnMarkerOutcome outcomeOf(ErrorCode error) {
     return switch (error) {
       case NONE -> TxnMarkerOutcome.DONE;

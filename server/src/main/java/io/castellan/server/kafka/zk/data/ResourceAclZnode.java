@@ -51,7 +51,7 @@ public final class ResourceAclZnode {
     return parent(pattern.type(), pattern.prefixed()) + "/" + pattern.name();
   }
 
-  /** Encodes the entries in format version 1. */
+  /** Encodes a resource's ACL entries in format version 1. */
   public static byte[] encode(Collection<KafkaAclEntry> entries) {
     return ZnodeJsonWriter.writeObject(
         json -> {
@@ -70,10 +70,10 @@ public final class ResourceAclZnode {
   }
 
   /**
-   * Parses the entries. An empty znode has none.
+   * Parses a resource's ACL entries. An empty znode has none.
    *
-   * @throws MalformedKafkaZnodeException if any entry is invalid, because skipping a DENY entry
-   *     could grant access
+   * @throws MalformedKafkaZnodeException if any entry is invalid; invalid entries are not skipped,
+   *     because skipping a DENY entry could grant access
    */
   public static Set<KafkaAclEntry> decode(String path, byte @Nullable [] data) {
     Set<KafkaAclEntry> entries = new LinkedHashSet<>();

@@ -35,10 +35,10 @@ import org.slf4j.LoggerFactory;
  * Loads the cluster's ACLs from ZooKeeper, tracks changes and writes updates. Owned by the
  * controller lane; {@link #snapshot()} and {@link #update} are thread-safe.
  *
- * <p>As with configs, a writer updates the ACL znode and then creates a change notification.
- * Notifications are watched, and the resource they name is read again. If a resource's ACLs cannot
- * be read, its previous ACLs stay in force. If it had none, all access is denied, because skipping
- * a DENY entry could grant access.
+ * <p>A writer updates a resource's ACL znode and then creates a change notification. Brokers watch
+ * the notifications and reread the ACLs of the named resource. If those ACLs cannot be read, the
+ * previous ones stay in force. If there are no previous ones, all access to the resource is denied,
+ * because the unreadable ACLs may contain a DENY entry.
  */
 public final class KafkaAclStore {
   private static final Logger log = LoggerFactory.getLogger(KafkaAclStore.class);
@@ -64,7 +64,7 @@ public final class KafkaAclStore {
   private final CompletableFuture<Void> initialLoad = new CompletableFuture<>();
   private boolean watching;
 
-  /** The current ACLs, from which the published snapshot is built. */
+  /** The current ACLs. Other threads read an immutable snapshot that is built from this map. */
   private Map<ResourcePattern, Set<KafkaAclEntry>> acls = new HashMap<>();
 
   private boolean publishScheduled;
@@ -402,8 +402,9 @@ public final class KafkaAclStore {
   /**
    * Reads, updates and conditionally writes a resource's ACLs, retrying on version conflicts.
    *
-   * @param attempted the ACL entries of the previous attempt, which got a version conflict. They
-   *     may be stored anyway: a write that is resent after a lost response conflicts with itself.
+   * @param attempted the ACL entries that the previous attempt tried to write, or null on the first
+   *     attempt. That write may have succeeded despite the conflict, if its response was lost and
+   *     it was resent.
    */
   private void updateOnLane(
       ResourcePattern pattern,

@@ -37,9 +37,11 @@ import org.slf4j.LoggerFactory;
  * controller lane.
  *
  * <p>A znode deleted during the read is skipped. An unparsable znode is logged and skipped, so that
- * one bad znode cannot leave the cluster without a controller. On session expiry, the callbacks for
- * listings, brokers and topics are not called, because unread data must not look deleted. The
- * caller restarts in the next session.
+ * one bad znode cannot leave the cluster without a controller.
+ *
+ * <p>If the session expires while child names, brokers or topics are being read, the callback is
+ * not called. A partial result would make the unread entries look deleted. The caller reads again
+ * in the next session.
  */
 public final class KafkaClusterZnodeReader {
   private static final Logger log = LoggerFactory.getLogger(KafkaClusterZnodeReader.class);
@@ -97,7 +99,7 @@ public final class KafkaClusterZnodeReader {
    * Reads topics with their partition states and watches their assignments.
    *
    * @param visibleTopics the topics that this broker already knows; their partition states are
-   *     requested early, while large assignments are still being read and parsed
+   *     prefetched in parallel with the assignments, which can be slow to read and parse
    */
   public void topics(
       Collection<String> names,

@@ -62,7 +62,7 @@ public final class RetryingZkClient {
     this.aclPolicy = aclPolicy;
   }
 
-  /** Stops retrying ZooKeeper operations after a connection loss. */
+  /** Disables retries, so that operations that fail with a connection loss are no longer resent. */
   public void close() {
     closed = true;
   }
@@ -158,9 +158,9 @@ public final class RetryingZkClient {
             }
             done.run();
           } else {
-            // The multi-read failed, so read these znodes one by one. If the error is
-            // UNIMPLEMENTED, never use multi-read again. ZooKeeper before 3.6 closes the connection
-            // on every multi-read, which fails all other requests in flight.
+            // The multi-read failed, so read these znodes one by one. UNIMPLEMENTED means that the
+            // server is older than ZooKeeper 3.6, so stop using multi-read. Such a server closes
+            // the connection on every multi-read, failing all other requests in flight.
             multiReadSupported &= results.error() != KeeperError.UNIMPLEMENTED;
             readIndividually(batch, pathOf, action, done);
           }
@@ -250,11 +250,11 @@ public final class RetryingZkClient {
   }
 
   /**
-   * Runs asynchronous steps concurrently, because sequential round trips dominate the cost on a
-   * busy machine.
+   * Runs asynchronous steps concurrently, so that their ZooKeeper round trips overlap.
    *
-   * @param steps the steps, each of which must run its argument exactly once, when it is finished
-   * @param done runs when all have finished
+   * @param steps the steps; each receives a callback, which it must run exactly once when it is
+   *     finished
+   * @param done runs when all steps have finished
    */
   public static void runConcurrently(List<Consumer<Runnable>> steps, Runnable done) {
     new WindowedIteration<>(steps.iterator(), MAX_IN_FLIGHT, Consumer::accept, done).start();

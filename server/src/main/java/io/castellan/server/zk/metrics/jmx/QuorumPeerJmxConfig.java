@@ -23,7 +23,7 @@ public record QuorumPeerJmxConfig(
     int maxConcurrentSnapSyncs,
     int maxConcurrentDiffSyncs,
     int maxConnections) {
-  /** Reads the values from zoo.cfg. */
+  /** Reads the quorum peer's JMX attribute values from zoo.cfg. */
   public static QuorumPeerJmxConfig of(ZooCfg config, long id) {
     return new QuorumPeerJmxConfig(
         id,

@@ -15,10 +15,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Randomized simulation of transactions. The coordinator fails over between any two appends,
- * appends fail or time out after succeeding, and requests and responses are lost, repeated and
- * delayed. Producers are fenced or exhaust their epochs, transactions time out, and V1 and V2
- * producers succeed one another.
+ * Randomized simulation of transactions with injected faults. The coordinator may fail over between
+ * any two log appends. An append may fail, or succeed but time out. Requests and responses may be
+ * lost, repeated or delayed. Producers are fenced or exhaust their epochs, and transactions time
+ * out. Successive producers of a transactional id may use different transaction protocol versions
+ * (V1 or V2).
  */
 class TxnCoordinatorSimulationTest {
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);

@@ -72,8 +72,7 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void sendsAtMostOneMarkerPerProducerPerRequestAndReportsMissingResultsAsRetriable()
-      throws Exception {
+  void sendsOneMarkerPerProducerPerRequestAndTreatsUnansweredMarkersAsRetriable() throws Exception {
     TxnMarkerChannel channel = new TxnMarkerChannel(client, loop);
     List<Future<TxnMarkerOutcome>> outcomes =
         List.of(send(channel, 7), send(channel, 3), send(channel, 7), send(channel, 5));
@@ -111,7 +110,7 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void coordinatorWithoutAddPartitionsToTxnV4SkipsVerificationAndRejectsAddingPartitions()
+  void skipsVerificationButFailsToAddPartitionsIfCoordinatorLacksAddPartitionsToTxnV4()
       throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> verification = submit(channel, false);
