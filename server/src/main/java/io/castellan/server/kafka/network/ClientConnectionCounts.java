@@ -34,7 +34,10 @@ public final class ClientConnectionCounts {
     return key;
   }
 
-  /** Stops counting a connection that closed or reported different software. */
+  /**
+   * Decrements the connection count of a listener and client software, when a connection closes or
+   * its client reports a different software name or version.
+   */
   public void decrement(CountKey key) {
     connections.computeIfPresent(key, (k, count) -> count == 1 ? null : count - 1);
   }

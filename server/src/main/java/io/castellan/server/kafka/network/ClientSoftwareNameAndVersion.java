@@ -69,8 +69,8 @@ public record ClientSoftwareNameAndVersion(String name, String version) {
       }
     }
     if (header.apiKey() != ApiKey.API_VERSIONS) {
-      // Clients from Kafka 0.10 on send ApiVersions as their first request. This client did not, so
-      // it is presumably older.
+      // Clients from Kafka 0.10 onwards send ApiVersions as their first request. This client did
+      // not, so it is presumably older.
       return new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "~before-0.10");
     }
     return switch (header.apiVersion()) {

@@ -18,8 +18,8 @@ public final class ConnectionCloseHooks {
   private boolean inputClosed;
 
   /**
-   * Returns whether the client has stopped sending. It may be gone, so requests should not wait for
-   * data.
+   * Returns whether the client has half-closed the connection. Such a client may be gone, so its
+   * requests should not be delayed to wait for data.
    */
   public boolean isInputClosed() {
     return inputClosed;
@@ -37,7 +37,10 @@ public final class ConnectionCloseHooks {
     }
   }
 
-  /** Unregisters the hook of a delayed request that has completed. */
+  /**
+   * Unregisters a hook that was waiting for the client to half-close the connection. Called when
+   * the delayed request that registered the hook completes.
+   */
   public void removeInputClosedHook(Runnable hook) {
     inputClosedHooks.remove(hook);
   }

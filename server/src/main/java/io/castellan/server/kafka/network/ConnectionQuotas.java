@@ -27,8 +27,9 @@ public final class ConnectionQuotas {
   private static final Logger log = LoggerFactory.getLogger(ConnectionQuotas.class);
 
   /**
-   * How much unused {@code max.connection.creation.rate} allowance can accumulate, in microseconds.
-   * This limits the burst of connections that is accepted at once after an idle period.
+   * The longest idle time, in microseconds, that earns credit toward {@code
+   * max.connection.creation.rate}. This limits the burst of connections accepted after an idle
+   * period.
    */
   private static final long BURST_MICROS = 1_000_000;
 
@@ -139,10 +140,11 @@ public final class ConnectionQuotas {
 
   /**
    * Charges one new connection to a creation rate limit and returns how long the next connection
-   * must wait. {@code consumedUntilMicros} is the time up to which the rate's allowance has been
-   * used, and each connection advances it by {@code 1 / rate} seconds. It is never allowed to lag
-   * more than {@link #BURST_MICROS} behind the current time, which limits the burst after an idle
-   * period.
+   * must wait.
+   *
+   * <p>Each connection adds {@code 1 / rate} seconds to the timestamp {@code consumedUntilMicros},
+   * and the next connection must wait until that time. The timestamp may be at most {@link
+   * #BURST_MICROS} in the past, which limits the burst after an idle period.
    */
   private static long recordAndGetDelayMs(
       AtomicLong consumedUntilMicros, int rate, long nowMicros) {
@@ -216,8 +218,9 @@ public final class ConnectionQuotas {
     }
 
     /**
-     * Exempts the inter-broker listener, so that clients at the broker-wide limits cannot lock out
-     * other brokers (KIP-402, KIP-612).
+     * Returns true if this is the inter-broker listener and there are other listeners. It is then
+     * exempt from the broker-wide connection limits, so that clients cannot lock out other brokers
+     * (KIP-402, KIP-612).
      */
     private boolean isExempt(Config current) {
       return gates.size() > 1 && listener.equals(current.interBrokerListener);

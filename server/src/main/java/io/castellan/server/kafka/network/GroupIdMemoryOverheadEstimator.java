@@ -19,8 +19,9 @@ import io.castellan.kafka.protocol.message.WriteShareGroupState;
  */
 final class GroupIdMemoryOverheadEstimator {
   /**
-   * The minimum number of entries, such as partitions, that a request must have before the copies
-   * of its group ID are counted. Fewer copies take negligible memory even for the longest group ID.
+   * The number of entries, such as partitions, from which a request is charged for holding one copy
+   * of its group ID per entry. With fewer entries, the copies take negligible memory even for the
+   * longest group ID.
    */
   private static final int MIN_ENTRIES = 64;
 

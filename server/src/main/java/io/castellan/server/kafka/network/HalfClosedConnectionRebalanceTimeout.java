@@ -17,10 +17,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds how long JoinGroup and SyncGroup keep a connection open after the client has stopped
- * sending. They wait for other members, possibly for minutes, and the client may be gone. After a
- * grace period the response is REBALANCE_IN_PROGRESS, on which a live client rejoins; the
- * coordinator's own response is then discarded. Owned by the connection's event loop.
+ * Times out JoinGroup and SyncGroup requests after the client has half-closed its connection. These
+ * requests can wait minutes for other members, and would keep the connection open although the
+ * client may be gone.
+ *
+ * <p>After a grace period the broker responds with REBALANCE_IN_PROGRESS, which makes a live client
+ * rejoin. The coordinator's later response is discarded. Owned by the connection's event loop.
  */
 final class HalfClosedConnectionRebalanceTimeout {
   /**
@@ -38,9 +40,9 @@ final class HalfClosedConnectionRebalanceTimeout {
   private final Codecs codecs;
 
   /**
-   * The connection's most recent JoinGroup and SyncGroup requests. Every such request that still
-   * awaits a response is among them. Timing out one that has already completed is harmless, because
-   * the second response is ignored.
+   * The connection's most recent JoinGroup and SyncGroup requests, including all that still await a
+   * response. A request that has already completed may safely be timed out, because a second
+   * response to the same request is ignored.
    */
   private final ArrayDeque<DelayedRequest> recentRequests = new ArrayDeque<>(0);
 

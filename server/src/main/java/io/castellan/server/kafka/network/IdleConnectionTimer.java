@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
  * Notifies {@link KafkaConnection} when nothing has been received or sent for {@code
  * connections.max.idle.ms}.
  *
- * <p>Netty's all-idle timer adds a listener to every write, which is a large part of the cost of a
- * small response. This class uses the read-idle timer instead and counts a flush as a read. Owned
- * by the connection's event loop.
+ * <p>Netty's all-idle timer is not used, because it adds a listener to every write, which makes
+ * small responses much more expensive. This class uses the read-idle timer and also resets it on a
+ * flush. Owned by the connection's event loop.
  */
 final class IdleConnectionTimer extends IdleStateHandler {
   private boolean inReadComplete;
@@ -25,8 +25,9 @@ final class IdleConnectionTimer extends IdleStateHandler {
   }
 
   /**
-   * Marks the flushes that happen during {@code channelReadComplete}, which is when most responses
-   * are flushed. They need not reset the idle timer, because the socket read has just reset it.
+   * Sets a flag for the duration of {@code channelReadComplete}, so that flushes within it do not
+   * reset the idle timer. The socket read has just reset the timer, and most responses are flushed
+   * at this point.
    */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {

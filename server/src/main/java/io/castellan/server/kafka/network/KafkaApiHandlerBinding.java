@@ -67,8 +67,8 @@ public final class KafkaApiHandlerBinding<Q extends Record, R extends Record> {
     return type;
   }
 
-  // The cast is safe, because a handler's response type is always the Response record declared next
-  // to its Request record.
+  // The cast is safe: each API's message class nests one Request and one Response record, and a
+  // handler of that Request always returns that Response.
   @SuppressWarnings("unchecked")
   private Class<R> loadResponseType() {
     String name = requestType.getName().replace(REQUEST_SUFFIX, "$Response");

@@ -67,10 +67,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   static final long MAX_OUTSTANDING_BYTES = 16 << 20;
 
   /**
-   * The maximum number of pending event loop tasks that may run before a Produce response is sent.
-   * Such tasks send the newly appended records to waiting consumers, whose latency matters more
-   * than that of the producer's acknowledgement. If more tasks than this are pending, the Produce
-   * response is sent first, because each task delays it slightly.
+   * The maximum number of pending event loop tasks that a Produce response waits for. These tasks
+   * send the new records to waiting consumers, and consumer latency takes priority over the
+   * producer's acknowledgement. If more tasks are pending, the Produce response is sent first.
    */
   private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
 

@@ -9,18 +9,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory and work that one request may cost. The defaults scale with the heap, which all
- * brokers of a process share, and system properties override them. Apache Kafka has only {@code
- * socket.request.max.bytes}, but it does not share its heap with ZooKeeper.
+ * Limits the memory and work that one request may cost. The defaults scale with the heap size, and
+ * system properties override them. Apache Kafka has only {@code socket.request.max.bytes}.
+ * Castellan needs stricter limits because the broker may share its heap with ZooKeeper and with
+ * other brokers.
  *
  * @param client the decoding limits for client requests
  * @param controller the decoding limits for requests between the controller and a broker, which may
- *     list every partition of the cluster with its replicas; never below the default
+ *     list every partition of the cluster; never below the default limits
  * @param maxChanges how many resources one request may create or alter in ZooKeeper
  * @param maxNewPartitions how many partitions one request may create
  * @param maxResponseBytes the maximum size of a response, excluding records
- * @param maxHeldBytes the limit on each of three totals: the memory of large requests in flight, of
- *     large unread responses, and of large group member metadata
+ * @param maxHeldBytes a memory limit that applies separately to all large requests in flight, all
+ *     large unread responses, and all large group member metadata
  */
 public record KafkaRequestResourceLimits(
     MessageDecodeLimits client,
@@ -43,9 +44,9 @@ public record KafkaRequestResourceLimits(
   private static final String MAX_NEW_PARTITIONS_PROPERTY = "castellan.request.max.new.partitions";
 
   /**
-   * The upper bound on the default limit for entries, such as topics and partitions, in one
-   * request. The default limit grows with the heap, but must be capped because each entry takes
-   * time to process on an event loop.
+   * Caps the default limit on the entries, such as topics and partitions, in one request. The
+   * default grows with the heap size. The cap is needed because processing each entry takes event
+   * loop time.
    */
   private static final int MAX_DEFAULT_ENTRIES = 300_000;
 
@@ -153,8 +154,8 @@ public record KafkaRequestResourceLimits(
   }
 
   /**
-   * Returns the error message for a request that is too large according to {@link
-   * GroupIdMemoryOverheadEstimator}.
+   * Returns the error message for a request that would use too much memory because its long group
+   * ID is copied for each partition; see {@link GroupIdMemoryOverheadEstimator}.
    */
   String repeatedGroupIdMessage() {
     return limitMessage(

@@ -9,9 +9,9 @@ import java.util.List;
  * of the read, so each can handle all of its tasks with one disk write. Owned by the connection's
  * event loop.
  *
- * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. There
- * are two exceptions, in which the lane's own thread runs them: the caller says that a task may be
- * slow, or there are so many tasks that two threads finish sooner.
+ * <p>If a lane is idle, the event loop runs the tasks itself, which avoids a thread switch. The
+ * lane's own thread is used instead if a task may be slow. It is also used for large batches, so
+ * that the event loop can keep reading in parallel.
  */
 public final class LaneTaskBatcher {
   /**
@@ -31,8 +31,8 @@ public final class LaneTaskBatcher {
   }
 
   /**
-   * Marks the end of a socket read. Each lane that received tasks during the read is either woken
-   * or has its tasks run on the calling thread.
+   * Marks the end of a socket read and starts the tasks that were queued on lanes during the read.
+   * The tasks either run on the calling thread, or each lane's own thread is woken to run them.
    */
   void end() {
     reading = false;
@@ -50,7 +50,8 @@ public final class LaneTaskBatcher {
   /**
    * Submits a task to a lane. Must be called on the event loop.
    *
-   * @param mayRunInline whether any event loop may run the task itself
+   * @param mayRunInline whether an event loop thread may run the task instead of the lane's own
+   *     thread
    */
   public void execute(Lane lane, Runnable task, boolean mayRunInline) {
     if (mayRunInline) {
@@ -69,9 +70,9 @@ public final class LaneTaskBatcher {
     if (++pendingTasks >= MAX_PENDING_TASKS) {
       lanes.forEach(Lane::wake);
       lanes.clear();
-      // Reset the count to 1 rather than 0. A count of 0 marks the first task of a socket read,
-      // which would enable inline execution again, but the remaining tasks must run on the lanes'
-      // own threads.
+      // Reset the count to 1 rather than 0. At 0, the next task would look like the first of a
+      // socket read and could run on the calling thread. The remaining tasks of this read must run
+      // on the lanes' own threads.
       pendingTasks = 1;
       runInline = false;
     }

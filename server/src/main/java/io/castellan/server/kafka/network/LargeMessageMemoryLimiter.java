@@ -9,7 +9,8 @@ import java.util.function.BiFunction;
 
 /**
  * Bounds the total memory of large requests and responses across all connections of the process.
- * Small messages, which are nearly all, touch no shared counter. Thread-safe.
+ * Most messages are small and are not counted, which avoids contention on the shared counters.
+ * Thread-safe.
  */
 final class LargeMessageMemoryLimiter {
   /** A request or response is large if it holds more memory than this. */
@@ -26,8 +27,8 @@ final class LargeMessageMemoryLimiter {
   private final UnpooledByteBufAllocator responseBuffers = new UnpooledByteBufAllocator(true);
 
   /**
-   * Counts a decoded request until {@link #releaseRequest}. A request is always admitted if no
-   * other is counted.
+   * Charges a decoded request to the memory limit until {@link #releaseRequest} is called. If no
+   * other request is charged, the request is admitted whatever its size.
    *
    * @throws RequestLimitExceededException if other requests already hold too much memory
    */

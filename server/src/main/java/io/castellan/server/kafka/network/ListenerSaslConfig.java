@@ -26,8 +26,8 @@ public record ListenerSaslConfig(
   }
 
   /**
-   * Returns the session lifetime for a completed exchange, or {@code Long.MAX_VALUE} if it does not
-   * expire.
+   * Returns the lifetime of the session that a completed SASL exchange has authenticated, or {@code
+   * Long.MAX_VALUE} if the session does not expire.
    */
   long sessionLifetimeMs(SaslServerMechanism mechanism, SaslServerExchange exchange) {
     long maxMs = maxSessionMs.getOrDefault(mechanism.name(), 0L);

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects a request that exceeds a limit. Sends {@code INVALID_REQUEST} if the response has a
- * top-level error code, and otherwise closes the connection. A retriable rejection also closes the
- * connection, because every client retries after a disconnect. Thread-safe.
+ * Rejects a request that exceeds a resource limit. Sends {@code INVALID_REQUEST} if the response
+ * has a top-level error code, and otherwise closes the connection. If the request could succeed
+ * later, the connection is always closed, so that the client retries. Thread-safe.
  */
 final class OverLimitKafkaRequestRejector {
   private static final Logger log = LoggerFactory.getLogger(OverLimitKafkaRequestRejector.class);

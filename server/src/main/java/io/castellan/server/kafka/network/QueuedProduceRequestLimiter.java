@@ -8,11 +8,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * Limits the number and total size of Produce requests waiting to be written, across all
  * connections ({@code queued.max.requests}, {@code queued.max.request.bytes}). Thread-safe.
  *
- * <p>Apache Kafka bounds the queue in front of its request handler threads. Castellan has no such
- * queue: only records waiting for the disk can pile up, so those are counted until their buffers
- * are released. While a limit is reached, reading pauses on each connection that sends another
- * Produce request. Requests already read are still served, and consumers and followers are not
- * delayed by producers. Each connection can exceed the limits by at most one socket read.
+ * <p>In Apache Kafka these configs bound the request queue, which Castellan does not have. Here
+ * only Produce requests that wait for the disk can pile up. Each one is counted until its buffer is
+ * released.
+ *
+ * <p>While a limit is reached, reading pauses on each connection that sends another Produce
+ * request. Requests already read are still served, and consumers and followers are not delayed.
+ * Each connection can exceed the limits by at most one socket read.
  */
 public final class QueuedProduceRequestLimiter {
   private final int maxRequests;
@@ -47,7 +49,10 @@ public final class QueuedProduceRequestLimiter {
     return isExhausted();
   }
 
-  /** Stops counting a request whose buffer has been released. */
+  /**
+   * Removes a Produce request from the count and total size of queued requests, once its buffer has
+   * been released.
+   */
   void release(int requestBytes) {
     requests.decrementAndGet();
     bytes.addAndGet(-requestBytes);

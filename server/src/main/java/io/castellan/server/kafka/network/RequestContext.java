@@ -224,8 +224,9 @@ public final class RequestContext {
   }
 
   /**
-   * Checks a permission without logging a denial. For checks whose failure does not reject the
-   * request: filters, optional response fields, and the first of two alternative permissions.
+   * Checks a permission without logging a denial. Use this where a denial does not fail the
+   * request, for example to filter a listing, to omit an optional response field, or when another
+   * permission may be enough.
    */
   public boolean authorizeWithoutLogging(
       KafkaAclOperation operation, ResourceType type, String name) {

@@ -13,11 +13,11 @@ public interface CaughtUpFollower {
   long lastFetchMs();
 
   /**
-   * Notifies the follower that the partition has changed. Runs on the partition's lane. It may be
-   * called many times with {@code hasRecords} false, but a call with true is the last.
+   * Notifies a waiting follower fetch that the partition has changed. Runs on the partition's lane.
+   * After a call with {@code hasRecords} true, there are no further calls.
    *
-   * @param hasRecords true if there may be records or an error, so that a delayed fetch must
-   *     complete; false if only the high watermark or log start offset moved
+   * @param hasRecords true if there may be new records or an error, in which case the delayed fetch
+   *     must complete; false if only the high watermark or log start offset moved
    */
   void wake(boolean hasRecords);
 }

@@ -6,9 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caught-up followers of one partition that are "parked": the leader skips the partition in
- * their Fetch requests until it changes. Each follower is stored with the log snapshot that it last
- * saw, and there is at most one entry per broker. Owned by the partition's lane.
+ * Tracks the followers that have caught up with one partition. The leader skips the partition in
+ * their Fetch requests until the partition changes; such a follower is called "parked". There is at
+ * most one entry per broker, and it holds the log snapshot that the follower last saw. Owned by the
+ * partition's lane.
  */
 final class CaughtUpFollowerRegistry {
   private record Entry(CaughtUpFollower follower, LogView seenView) {}

@@ -23,16 +23,18 @@ import org.jspecify.annotations.Nullable;
 public final class DelayedFetchTrigger {
 
   /**
-   * The state of one partition before the fetch read it.
+   * A partition that a delayed fetch waits on, with its counters from just before the fetch read
+   * it.
    *
    * @param partition the partition to watch
-   * @param readableBytes {@link DelayedFetchPartitionView#readableBytes} before the read, or {@link
-   *     DelayedFetchPartitionView#appendedBytes} for a follower
-   * @param follower whether the reader may read up to the log end offset
-   * @param lastStableOffset the last stable offset before the read for a read_committed consumer,
-   *     otherwise -1
+   * @param readableBytes the saved value of {@link DelayedFetchPartitionView#readableBytes}, or of
+   *     {@link DelayedFetchPartitionView#appendedBytes} for a follower
+   * @param follower whether the fetch comes from a follower, which may read up to the log end
+   *     offset
+   * @param lastStableOffset the saved last stable offset for a read_committed consumer, otherwise
+   *     -1
    * @param hadUnstableRecords whether there were records between the last stable offset and the
-   *     high watermark; if so, appending just a transaction marker can make many bytes readable
+   *     high watermark; a single transaction marker can make all of those readable
    */
   public record Watch(
       DelayedFetchPartitionView partition,
@@ -51,9 +53,9 @@ public final class DelayedFetchTrigger {
         return 0;
       }
       // The last stable offset has advanced, so a transaction has completed. Records that were
-      // already below the high watermark may now be readable, but the partition's count of readable
-      // bytes does not grow for them. If there were such records, assume that the fetch has enough
-      // data.
+      // between the old last stable offset and the high watermark may now be readable. The byte
+      // counter does not reflect this, so if there were such records, assume that the fetch has
+      // enough data.
       return hadUnstableRecords ? Integer.MAX_VALUE : grownBytes;
     }
   }

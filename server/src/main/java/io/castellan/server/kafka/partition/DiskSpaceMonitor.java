@@ -55,8 +55,8 @@ final class DiskSpaceMonitor {
   }
 
   /**
-   * Logs a rate-limited error when the process runs out of file descriptors. Appends to files that
-   * are already open still work, so appends are not rejected in advance.
+   * Logs a rate-limited error when the process runs out of file descriptors. Unlike on a full disk,
+   * appends are still attempted, because those to files that are already open succeed.
    */
   private void onOutOfDescriptors(StorageException cause, long monotonicMs) {
     long due = nextDescriptorLogMs.get();
@@ -79,9 +79,11 @@ final class DiskSpaceMonitor {
 
   /**
    * Returns true if the disk is considered full, so that an append should be rejected without
-   * trying it. Once a retry is due and the disk has free space, this returns false for every
-   * caller, not just the first. The first caller might not write anything: a follower also calls
-   * this before each fetch, and a caught-up follower receives no records.
+   * trying it.
+   *
+   * <p>Once the retry delay has passed and the disk has free space, all callers get false. Letting
+   * only one caller through as a trial would not work, because that caller may be a caught-up
+   * follower with nothing to write.
    */
   boolean isFull(Clock clock) {
     if (!full.get()) {

@@ -14,15 +14,17 @@ import java.util.concurrent.ConcurrentHashMap;
  * Prevents the creation of an empty log in place of one that this broker should have. If an empty
  * replica became leader, the followers would truncate their logs.
  *
- * <p>If a log directory was offline at startup, the missing log may be there. As in Apache Kafka,
- * no log is created then, not even for a follower, because the partition would have two logs once
- * the disk is back.
+ * <p>If a log directory was offline at startup, the missing log may be in that directory. As in
+ * Apache Kafka, no log is created in this case, even for a follower. Otherwise the partition would
+ * have two logs once the disk is back.
  *
- * <p>If a disk was replaced, Apache Kafka would lead with an empty log. Castellan waits until
- * another replica leads the partition, and only then creates the log as a follower. An empty log
- * created earlier could later be mistaken for the original. A marker file lists the partitions that
- * may have been on the old disk, and only those are blocked. The isNew flag of LeaderAndIsr cannot
- * identify them, because a new partition may lack the flag after a controller failover.
+ * <p>After a disk is replaced, Apache Kafka may lead with an empty log. Castellan creates the log
+ * only as a follower, once another replica leads the partition. Until then, an empty log could be
+ * mistaken for the original one.
+ *
+ * <p>This rule applies only to the partitions that may have been on the old disk, which a marker
+ * file lists. The isNew flag of LeaderAndIsr cannot tell new partitions from lost ones, because it
+ * may be unset for a new partition after a controller failover.
  */
 final class EmptyReplicaCreationGuard {
   private static final String MARKER_FILE = ".castellan_new_disk";
@@ -52,8 +54,8 @@ final class EmptyReplicaCreationGuard {
   }
 
   /**
-   * Returns true if the marker file of possibly lost logs lists the partition. A corrupt file
-   * counts as listing every partition.
+   * Returns true if the partition is listed in the marker file that names the partitions whose logs
+   * may have been lost. If the file is corrupt, returns true for every partition.
    */
   private boolean isListed(Path marker, TopicPartition partition) {
     if (!Files.exists(marker)) {

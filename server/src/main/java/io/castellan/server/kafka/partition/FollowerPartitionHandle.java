@@ -108,8 +108,8 @@ public final class FollowerPartitionHandle {
   }
 
   /**
-   * Runs a step on the lane's own thread. Truncation reads and fsyncs files, which must not block
-   * an event loop.
+   * Runs follower work that may truncate the log, always on the lane's own thread. Truncation reads
+   * and fsyncs files, so it must not run on an event loop.
    */
   private void runTruncation(
       Function<FollowerPartitionReplicator, ReplicaFetcherAction> work,

@@ -80,12 +80,14 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsView {
   }
 
   /**
-   * Passes the partition's next action to the replica fetcher. After a truncation, the checkpoint
-   * files are rewritten first, as in Apache Kafka. Otherwise crash recovery would treat the newly
-   * fetched records as already flushed, skip them and miss the start of their leader epoch.
+   * Passes the partition's next action to the replica fetcher.
    *
-   * <p>If the disk is too full to write the checkpoints, the action is to back off. Waiting for
-   * space would also stall the fetcher's other partitions.
+   * <p>If the log was truncated, the checkpoint files are rewritten first, as in Apache Kafka. With
+   * the old recovery point, crash recovery would skip the newly fetched records and miss the start
+   * of their leader epoch.
+   *
+   * <p>If the disk is too full to write the checkpoints, the fetcher is told to back off for this
+   * partition. Waiting for space would stall its other partitions too.
    */
   void reportNextAction(ReplicaFetcherAction next, Consumer<ReplicaFetcherAction> callback) {
     if (checkpointsStale) {

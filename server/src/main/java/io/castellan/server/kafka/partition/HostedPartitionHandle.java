@@ -153,7 +153,7 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
   /**
    * Returns true if the append needs no blocking I/O and no compression or decompression.
    * Decompression can be slow because a small compressed batch can expand to gigabytes. Only the
-   * first batch of a client's append is ever decompressed.
+   * first batch is checked, because later batches of a client's append are never decompressed.
    */
   private boolean canAppendInline(PartitionAppendRequest append) {
     return partition.canAppendWithoutBlocking()

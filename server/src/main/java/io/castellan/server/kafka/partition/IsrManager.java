@@ -184,9 +184,9 @@ final class IsrManager {
   }
 
   /**
-   * Returns true if the error means that the proposed ISR was definitely not committed. An epoch
-   * error does not prove this: it means that the partition state changed without this leader
-   * noticing, so the proposed members may be in the ISR until the controller sends the new state.
+   * Returns true if the error proves that the proposed ISR was not committed. An error about a
+   * stale epoch is no such proof. It means that the partition state has changed without this
+   * leader's knowledge, and the new state may contain the proposed ISR.
    */
   private static boolean isDefiniteRejection(ErrorCode error) {
     return error == ErrorCode.INELIGIBLE_REPLICA

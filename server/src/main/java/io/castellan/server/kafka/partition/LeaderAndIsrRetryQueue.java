@@ -25,12 +25,12 @@ final class LeaderAndIsrRetryQueue {
   }
 
   /**
-   * Queues a LeaderAndIsr partition state to be applied again later.
+   * Queues one partition's state from a LeaderAndIsr request, to be applied again later.
    *
-   * @param retry applies the state or queues it again, and returns true if the log is now available
-   * @param onRecovered runs after a retry round in which any state was applied
-   * @return true for the state's first failure, false if it is being queued again after a failed
-   *     retry
+   * @param retry tries to apply a queued state, and queues it again on failure; returns true if the
+   *     log is now available
+   * @param onRecovered runs after a round of retries in which at least one succeeded
+   * @return true if this is the first failure, false if a retry has failed
    */
   boolean add(
       LeaderAndIsrPartitionState partitionState,

@@ -51,8 +51,8 @@ public final class LogDirectories implements AutoCloseable {
   private final Map<TopicPartition, FutureLogLocation> futureLogs = new ConcurrentHashMap<>();
 
   /**
-   * Maps each partition that has two diverging logs in different log directories to the directory
-   * of the second log. Neither log can be deleted safely.
+   * The partitions that have two diverging logs in different log directories, each with the
+   * directory of its second log. Neither log can be deleted safely.
    */
   private final Map<TopicPartition, LogDirectory> conflictingLogs = new ConcurrentHashMap<>();
 
@@ -107,8 +107,8 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Flags possible data loss for logs that were deleted while the broker was down, just as it is
-   * flagged for the logs of a replaced disk.
+   * Flags possible data loss if partition logs were deleted while the broker was down. The logs are
+   * treated as if their disk had been replaced.
    */
   private void handleMissingLogs(LogDirectory directory) {
     Map<TopicPartition, Long> missing = new TreeMap<>(directory.checkpoints().missingLogs());
@@ -256,8 +256,8 @@ public final class LogDirectories implements AutoCloseable {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
         EmptyReplicaCreationGuard.recordPossiblyLost(directory, assigned);
-        // Persist the possible-data-loss flag, because at the next startup the directory will no
-        // longer look like a new disk.
+        // Persist the possible-data-loss flag now. Once meta.properties is written, the next
+        // startup can no longer tell that this directory is on a new disk.
         directory.markPossibleDataLoss();
         possibleDataLoss = true;
       }
@@ -376,7 +376,8 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Returns the directories that were already offline at startup, whose logs are therefore unknown.
+   * Returns the log directories that were already offline at startup. The broker does not know
+   * which partitions they hold.
    */
   List<Path> offlineAtStartup() {
     return offlineAtStartup;
@@ -486,8 +487,8 @@ public final class LogDirectories implements AutoCloseable {
       lastFailure = cause;
       LogDirectory directory = opened.get(path);
       if (directory != null) {
-        // Flag possible data loss in the directory before calling the listener, which shuts the
-        // broker down if this was the last online directory.
+        // Flag possible data loss first. The onOffline listener shuts the broker down if this was
+        // the last online directory.
         directory.markPossibleDataLoss();
       }
       onOffline.accept(path);

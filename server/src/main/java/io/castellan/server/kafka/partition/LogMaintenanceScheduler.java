@@ -45,9 +45,9 @@ public final class LogMaintenanceScheduler {
       long isrCheckMs) {}
 
   /**
-   * The number of bytes appended to a log between two recovery marks, the saved positions from
-   * which recovery resumes after a process crash. This bounds how much of each log is scanned,
-   * apart from the last few seconds of records.
+   * The number of bytes appended to a log before its position is saved again as a recovery mark.
+   * After a process crash, recovery scans from the last mark, so it reads at most this many bytes
+   * plus the last few seconds of appends.
    */
   private static final int RECOVERY_MARK_INTERVAL_BYTES = 4 << 20;
 
@@ -60,8 +60,9 @@ public final class LogMaintenanceScheduler {
   private static final int MARKS_PER_TASK = 10;
 
   /**
-   * The interval of the check that restores externally deleted active segments. A crash before the
-   * next check loses such a segment's records.
+   * The interval at which the broker checks for active segment files that were deleted externally,
+   * and restores them. If the broker crashes between such a deletion and the next check, the
+   * segment's records are lost.
    */
   private static final long FILE_CHECK_MS = 1000;
 
@@ -90,9 +91,9 @@ public final class LogMaintenanceScheduler {
    * Creates the scheduler.
    *
    * @param producerExpirationMs a thread-safe supplier of {@code producer.id.expiration.ms}
-   * @param lane the owning lane, which must be the checkpoint lane of {@code logManager}; it must
-   *     not block for longer than a checkpoint write, because truncating followers and the
-   *     controller wait for it
+   * @param lane the lane that owns the scheduler and writes the checkpoints of {@code logManager}.
+   *     Nothing slower than a checkpoint write may run on it, because StopReplica requests and
+   *     follower truncations wait for these writes
    * @param flushLanes the lanes that fsync segments, ideally one per log directory
    */
   public LogMaintenanceScheduler(
@@ -338,8 +339,9 @@ public final class LogMaintenanceScheduler {
   }
 
   /**
-   * Saves the position from which crash recovery resumes, for only a few logs per task. After
-   * startup thousands of logs may need this, and appends must not wait for all of them.
+   * Saves, for each pending log, the position from which crash recovery resumes. Each lane task
+   * handles only a few logs, so that appends are not blocked when thousands of logs are pending
+   * after startup.
    */
   private static void writeSomeRecoveryMarks(
       Lane lane, Iterator<StorageLane.HostedPartition> pending) {
@@ -357,8 +359,8 @@ public final class LogMaintenanceScheduler {
               });
     }
     if (pending.hasNext()) {
-      // Schedule the remaining logs with a delay so that the lane's task queue can become empty.
-      // Only then does the lane write its buffered appends.
+      // Process the remaining logs after a short delay, so that buffered appends are not starved.
+      // The lane writes them only when its task queue is empty.
       lane.schedule(1, () -> writeSomeRecoveryMarks(lane, pending));
     }
   }

@@ -70,7 +70,7 @@ public final class Partition {
   /** The ISR manager, or null unless this broker is the leader and there are other replicas. */
   private @Nullable IsrManager isrManager;
 
-  /** The replicator that fetches from the leader, or null unless another broker is the leader. */
+  /** The replicator that fetches from the leader; null if this broker is not a follower. */
   private volatile @Nullable FollowerPartitionReplicator replicator;
 
   /** Whether the high watermark must be recomputed once the lane has run its queued tasks. */
@@ -453,10 +453,10 @@ public final class Partition {
   }
 
   /**
-   * Sorts out the buffered appends after a retriable storage failure: acknowledges those that
-   * reached the log, and returns the rest. Some may have reached the log because a segment roll
-   * writes the buffered appends before it creates the next segment. Rejecting those would cause
-   * duplicates when the producer retries.
+   * After a retriable storage failure, acknowledges the buffered appends that reached the log and
+   * returns the others. An append can reach the log despite the failure, because a segment roll
+   * writes the buffered appends before it creates the next segment. Failing such an append would
+   * make the producer retry and create duplicates.
    */
   private List<PendingLogAppends.Entry> takeUnwrittenAppends() {
     List<PendingLogAppends.Entry> unwritten = staged.takeFrom(partitionLog.logEndOffset());
@@ -656,8 +656,8 @@ public final class Partition {
     if (role.isLeader() || role.isFollower()) {
       delayedFetches.add(fetch, watch);
     } else {
-      // This broker stopped being leader or follower after the fetch read the log, so no later
-      // event would wake the fetch.
+      // Wake the fetch now. This broker stopped being leader or follower after the fetch read the
+      // log, so no later event would wake it.
       fetch.wake();
     }
   }
@@ -674,8 +674,8 @@ public final class Partition {
     if (isOffline() || partitionLog.isClosed()) {
       return;
     }
-    // Write the buffered appends first. Otherwise the maintenance task might write them as a side
-    // effect, and if that write failed, the waiting producers would not receive the error.
+    // Write the buffered appends before the maintenance task runs. If the task wrote them as a side
+    // effect and the write failed, the waiting producers would not receive the error.
     commitAppends();
     try {
       work.accept(partitionLog);

@@ -48,7 +48,7 @@ final class PendingPartitionMetadataFileWrite {
   }
 
   /**
-   * Blocks until the file is fsynced or the log has been deleted.
+   * Blocks until {@code partition.metadata} is written and fsynced, or the log has been deleted.
    *
    * @throws StorageException if the write fails; it can be retried if the disk was full
    */
@@ -65,8 +65,9 @@ final class PendingPartitionMetadataFileWrite {
   }
 
   /**
-   * Cancels the write, or waits for it if it is already in progress. Call before the log's
-   * directory is renamed or deleted, or a recreated topic could find this topic's id there.
+   * Cancels the {@code partition.metadata} write, or waits for it if it is already in progress.
+   * Call this before the log's directory is renamed or deleted. Otherwise the old topic id could be
+   * written into the directory of a recreated topic.
    */
   void cancelAndAwait() {
     cancelled = true;

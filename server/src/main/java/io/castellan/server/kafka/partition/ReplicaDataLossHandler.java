@@ -53,8 +53,9 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   /**
-   * Loads the first lost offset from the marker file, if the previous process left a data loss
-   * unresolved. Call before the first LeaderAndIsr request.
+   * Loads the offset of the first lost record from the data loss marker file. That file exists if
+   * the previous broker process stopped before it had recovered from the loss. Call before the
+   * first LeaderAndIsr request.
    */
   void restore() {
     firstLostOffset = ReplicaDataLossMarkerFile.read(partition.log().directory()).orElse(NONE_LOST);
@@ -126,9 +127,11 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   /**
-   * Prepares a replica that has lost records to become leader or follower, as a LeaderAndIsr
-   * request demands. Returns false if the ISR contains this replica and at least one other. The
-   * replica must then stay offline until it is removed from the ISR.
+   * Prepares a replica that has lost records for the leader or follower role that a LeaderAndIsr
+   * request assigns.
+   *
+   * @return false if this replica is in the ISR together with other replicas, in which case it must
+   *     stay offline until it is removed from the ISR
    */
   boolean prepareForRole(LeaderAndIsrPartitionState partitionState) {
     if (!isPending()) {
@@ -142,8 +145,8 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
     }
     partition.onStop();
     if (!inSync && partitionState.leader() < 0) {
-      // Do not truncate while the partition has no leader, because an unclean election may still
-      // need the records that follow the lost ones.
+      // Do not truncate while the partition has no leader. An unclean election may choose this
+      // replica, and the records after the gap in its log would then be needed.
       return true;
     }
     PartitionLog local = partition.log();

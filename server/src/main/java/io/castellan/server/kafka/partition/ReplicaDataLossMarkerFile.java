@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@code castellan.lost} file in a partition's directory, which holds the first offset that the
- * replica has lost and not fetched again. A repaired log looks intact, so without this file a
- * replica with missing records would stay in the ISR after a restart.
+ * The {@code castellan.lost} file in a partition's directory. It holds the offset of the first
+ * record that the replica has lost and not yet fetched again. After a repair the log looks intact,
+ * so without this file a replica with missing records would stay in the ISR after a restart.
  *
  * <p>A stale file only causes an unnecessary fetch from the leader.
  */
@@ -23,7 +23,10 @@ final class ReplicaDataLossMarkerFile {
 
   private ReplicaDataLossMarkerFile() {}
 
-  /** Returns the first lost offset, if any; 0 if the file is unreadable. */
+  /**
+   * Returns the offset of the first lost record, as stored in the data loss marker file. The result
+   * is empty if there is no such file, and 0 if the file is unreadable.
+   */
   static OptionalLong read(Path directory) {
     Path file = directory.resolve(NAME);
     try {

@@ -17,8 +17,9 @@ public interface ReplicaFetcherService {
   void addPartition(FollowerPartitionHandle follower);
 
   /**
-   * Notifies the fetchers that a partition no longer follows this leader in the same epoch, so that
-   * {@link FollowerPartitionHandle#isCurrent} now returns false.
+   * Notifies the replica fetchers that a partition has stopped following the given leader or has a
+   * new leader epoch. {@link FollowerPartitionHandle#isCurrent} now returns false for the
+   * partition's old handle.
    */
   void onPartitionRemoved(TopicPartition partition, int leader);
 }

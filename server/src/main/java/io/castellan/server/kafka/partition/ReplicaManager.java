@@ -215,10 +215,12 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   }
 
   /**
-   * Applies a LeaderAndIsr partition state and completes the result. If the log of an earlier topic
-   * with the same name was renamed to a {@code -stray} directory, the result waits until that log's
-   * offsets are removed from the checkpoints. Otherwise, after a crash, its log start offset would
-   * truncate the new log.
+   * Applies one partition's state from a LeaderAndIsr request and completes {@code result}.
+   *
+   * <p>Applying the state may set aside the log of an earlier topic with the same name, as a {@code
+   * -stray} directory. In that case {@code result} completes only after the checkpoint files stop
+   * listing the old log. Otherwise crash recovery would apply the old log start offset to the new
+   * log and delete its records.
    */
   private void applyAndRespond(
       StorageLane owner,
@@ -398,9 +400,11 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
 
   /**
    * Renames the log of an earlier topic with the same name to a {@code -stray} directory. Such logs
-   * remain after ZooKeeper loses its data. The log is not renamed if this broker would then lead an
-   * existing partition with an empty log, because the topic id in ZooKeeper may be the wrong one
-   * (KAFKA-14190).
+   * are left behind when ZooKeeper loses its data.
+   *
+   * <p>The log is kept if renaming it would make this broker lead an existing partition with an
+   * empty log. The topic id in ZooKeeper may be wrong (KAFKA-14190), so the log may still hold the
+   * topic's real records.
    *
    * @return false if the log is kept and the partition cannot be served
    */

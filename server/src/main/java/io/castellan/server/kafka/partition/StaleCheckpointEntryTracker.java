@@ -57,9 +57,9 @@ final class StaleCheckpointEntryTracker {
   void onDiskFull(LogDirectory directory, StorageException cause) {
     for (PendingDeletion deleted : pending.values()) {
       if (deleted.directory == directory) {
-        // Record the disk-full error before completing StopReplica. The topic may be recreated
-        // right afterwards, and creating its log must fail while the checkpoints still list the old
-        // one.
+        // Store the disk-full error before completing StopReplica. The topic may be recreated right
+        // afterwards, and the stored error prevents a new log from being created while the
+        // checkpoint files still list the deleted log.
         deleted.diskFullError = cause;
         deleted.result.complete(ErrorCode.NONE);
       }

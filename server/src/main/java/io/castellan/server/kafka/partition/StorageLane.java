@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A storage lane and what it owns: its partitions, served or not, and their files awaiting
- * deletion. Methods run on the lane, or before it is started.
+ * Holds a storage lane, the partitions whose logs are open on it, and their files that await
+ * deletion. Methods must be called on the lane, or before the lane is started.
  */
 final class StorageLane {
   private static final Logger log = LoggerFactory.getLogger(StorageLane.class);

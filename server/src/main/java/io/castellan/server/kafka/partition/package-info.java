@@ -1,18 +1,18 @@
 /**
- * The partitions that this broker hosts. Each is owned by a storage lane; event loops reach it
- * through its {@code HostedPartitionHandle} and its published log view.
+ * The partitions that this broker hosts. Each is owned by a storage lane. Event loops access it
+ * through its {@code HostedPartitionHandle} and a published snapshot of its log.
  *
- * <p>Reads stay on the event loop, which takes the current view and builds the response from it.
- * Only delayed fetches and changes to the log go to the lane.
+ * <p>An event loop serves reads itself, from the current snapshot. Only delayed fetches and changes
+ * to the log go to the lane.
  *
- * <p>Appends use group commit. Everything queued on the lane, or decoded from one socket read, is
- * written with one gathering write and acknowledged afterwards. An event loop that brings appends
- * to an idle lane runs the lane's tasks itself, unless the appends need an fsync or a recent write
- * was slow. An event loop therefore blocks on disk at most once per second.
+ * <p>Appends use group commit: all appends queued on the lane are written with one gathering write
+ * and acknowledged afterwards. If the lane is idle, the event loop that submitted the appends runs
+ * them itself, unless they need an fsync or a write was slow within the last second. An event loop
+ * therefore blocks on disk at most once per second.
  *
- * <p>A delayed fetch over many partitions stays, completed, in the queues of the partitions that
- * did not wake it until they are purged (see {@code DelayedFetchQueue}). A caught-up follower is
- * parked until the partition wakes it (see {@code CaughtUpFollowerRegistry}).
+ * <p>A completed multi-partition fetch stays in the queues of its other partitions until those
+ * queues are purged (see {@code DelayedFetchQueue}). The fetches of a caught-up follower skip a
+ * partition until it changes (see {@code CaughtUpFollowerRegistry}).
  */
 @NullMarked
 package io.castellan.server.kafka.partition;

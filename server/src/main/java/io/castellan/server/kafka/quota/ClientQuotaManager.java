@@ -58,8 +58,8 @@ public final class ClientQuotaManager {
   private static final int EVICTION_THRESHOLD = 1024;
 
   /**
-   * The placeholder client ID of the quota sensor that all new clients share once the memory limit
-   * for sensors is reached.
+   * The placeholder client ID under which all new clients share one quota sensor, once the sensors
+   * have reached their memory limit.
    */
   static final String OTHER_CLIENTS = "<others>";
 
@@ -156,7 +156,8 @@ public final class ClientQuotaManager {
     if (waitMs <= 0) {
       return 0;
     }
-    // As in Apache Kafka, request time throttling is capped at one window.
+    // As in Apache Kafka, the throttle time for the request_percentage quota is capped at one quota
+    // window.
     long boundMs =
         quotaType == ClientQuotaType.REQUEST_PERCENTAGE ? config.windowMs : Integer.MAX_VALUE;
     long throttleMs = Math.min(waitMs, boundMs);
@@ -174,8 +175,8 @@ public final class ClientQuotaManager {
   }
 
   /**
-   * Returns the most usage, such as bytes, that a client can be charged at once without necessarily
-   * exceeding its quota.
+   * Returns the largest burst, for example in bytes, that fits within a client's quota if the
+   * client has no other recent usage.
    */
   public long maxBurst(ClientQuotaType quotaType, String user, String client) {
     ClientQuotaSnapshot current = snapshot;

@@ -46,7 +46,7 @@ final class TokenBucket {
         .tokens;
   }
 
-  /** Returns the time until the bucket is no longer overdrawn. */
+  /** Returns the milliseconds until the token count is no longer negative. */
   long msUntilNonNegative(double perSecond, long nowMs) {
     State current =
         Objects.requireNonNull(state.get()).refilled(perSecond, burstSeconds * perSecond, nowMs);

@@ -221,8 +221,9 @@ class KafkaWireFuzzTest implements FuzzTarget {
       Codecs codecs, Class<T> type, short version, Record message) {
     Codec<T> codec = codecs.of(type, version);
     List<Object> parts = new ArrayList<>();
-    // Record batches can be encoded only as part of a complete frame. The message is therefore
-    // framed as an ApiVersions response, whose header has a fixed size and is easy to strip.
+    // The encoder can write record batches only inside a complete frame. Wrap the message in a
+    // frame with an ApiVersions response header, which has a fixed size and is easy to strip
+    // afterwards.
     OutboundFrame.response(
             UnpooledByteBufAllocator.DEFAULT,
             ApiKey.API_VERSIONS,

@@ -101,7 +101,8 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void overLimitErrorResponseCanBeEncodedWheneverApiHasTopLevelErrorCode() throws Exception {
+  void errorResponseToOversizedRequestIsEncodableForEveryApiWithTopLevelErrorCode()
+      throws Exception {
     int encoded = 0;
     for (ApiKey api : ApiKey.values()) {
       Class<? extends Record> type =

@@ -110,8 +110,8 @@ class BrokerDataLossReportingTest {
 
   /**
    * After a clean shutdown, the next startup must skip log recovery even if the controller has not
-   * yet been notified of possible data loss. Otherwise a slow startup that the operator interrupts
-   * would be followed by an equally slow one.
+   * yet been notified of possible data loss. Otherwise an operator who stops the broker during a
+   * slow startup would have to wait for log recovery again.
    */
   @Test
   void cleanShutdownSkipsLogRecoveryEvenIfDataLossIsStillUnreported() throws Exception {
@@ -133,7 +133,7 @@ class BrokerDataLossReportingTest {
    * pages that it failed to write.
    */
   @Test
-  void diskFailureFlagsDataLoss() throws Exception {
+  void diskFailureIsReportedAsPossibleDataLossAtNextStartup() throws Exception {
     assertPossibleDataLoss(false);
     FaultyDisk disk = FaultyDisk.over(root);
     TopicPartition partition = new TopicPartition("t", 0);
@@ -153,7 +153,8 @@ class BrokerDataLossReportingTest {
    * would be mistaken for a host crash.
    */
   @Test
-  void uncleanShutdownOfApacheKafkaOnSameLogDirDoesNotFlagDataLoss() throws Exception {
+  void uncleanShutdownOfApacheKafkaIsNotMistakenForHostCrashWhenCastellanRestarts()
+      throws Exception {
     assertPossibleDataLoss(false);
     new ReplicaManagerFixture(List.of(root), Map.of()).close();
     Files.delete(root.resolve(CLEAN_SHUTDOWN_FILE));

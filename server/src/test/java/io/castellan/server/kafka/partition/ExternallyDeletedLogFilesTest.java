@@ -47,8 +47,8 @@ class ExternallyDeletedLogFilesTest {
     "00000000000000000002.timeindex, abcdefghi",
     "., efghi"
   })
-  void fileDeletedAtRuntimeLosesAtMostItsOwnRecords(String name, String expectedValues)
-      throws Exception {
+  void externallyDeletingOneLogFileLosesNoRecordsStoredInOtherFiles(
+      String name, String expectedValues) throws Exception {
     fill();
     try (ReplicaManagerFixture broker = start()) {
       broker.becomeLeader(PARTITION, 2);
@@ -57,7 +57,8 @@ class ExternallyDeletedLogFilesTest {
       for (String value : List.of("g", "h", "i")) {
         broker.assertAppends(PARTITION, value);
       }
-      // A read that hits a missing file gets a retriable error and triggers the repair.
+      // A read that hits a missing segment file gets a retriable error and makes the broker repair
+      // the log.
       for (long offset = 0; offset < 9; offset++) {
         long fetchOffset = offset;
         ReplicaManagerFixture.await(() -> isReadable(broker, fetchOffset));

@@ -49,7 +49,7 @@ class FollowerPartitionTest {
 
   @TempDir Path root;
 
-  /** The leaders that the partition stopped following, in order. */
+  /** The broker ids of the leaders that the partition has stopped following, oldest first. */
   private final List<Integer> abandonedLeaders = Collections.synchronizedList(new ArrayList<>());
 
   /**
@@ -189,9 +189,9 @@ class FollowerPartitionTest {
 
   /**
    * After a truncation, a follower must checkpoint its lowered recovery point. Otherwise crash
-   * recovery would skip the first records appended after the truncation and give their leader epoch
-   * a start offset that is too high. If this replica later became leader, its followers would then
-   * keep diverged records.
+   * recovery would skip the first records appended after the truncation, and the leader epoch cache
+   * would show their epoch as starting too late. If this replica later became leader, its followers
+   * would not truncate far enough.
    */
   @Test
   void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
@@ -239,8 +239,8 @@ class FollowerPartitionTest {
       disk.setFreeSpace(10);
       assertInstanceOf(ReplicaFetcherAction.BackOff.class, send(follower, 1, 1));
       disk.heal();
-      // The follower checks for a full disk both before it fetches and when the records arrive, so
-      // retry until both checks pass.
+      // Retry until the follower notices that the disk has space again. It checks free space twice:
+      // before it fetches and when the records arrive.
       ReplicaManagerFixture.await(
           () ->
               runStep(follower::resume) instanceof ReplicaFetcherAction.SendRequest

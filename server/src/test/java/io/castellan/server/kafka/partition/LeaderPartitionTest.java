@@ -128,12 +128,12 @@ class LeaderPartitionTest {
   }
 
   /**
-   * As an optimization, the leader does not read an idle partition when it serves a caught-up
-   * follower's Fetch. Once that follower is removed from the ISR, the leader must read the
-   * partition again, because only that lets the follower rejoin.
+   * As an optimization, the leader skips an idle partition when it serves a caught-up follower's
+   * Fetch. It must stop skipping the partition once that follower is removed from the ISR, or the
+   * follower could never rejoin.
    */
   @Test
-  void isrShrinkWakesFollowerWaitingOnIdlePartition() throws Exception {
+  void followerWaitingForDataIsWokenWhenItIsRemovedFromIsr() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     ReplicaManagerFixture.await(
@@ -161,7 +161,7 @@ class LeaderPartitionTest {
    * append. Otherwise an acks=all append would wait for the follower's fetch to time out.
    */
   @Test
-  void waitingFollowerIsWokenByAppendAfterLogStartOffsetMoves() throws Exception {
+  void appendWakesWaitingFollowerEvenAfterLogStartOffsetChanged() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     fetch(8, 1);
@@ -215,8 +215,8 @@ class LeaderPartitionTest {
     // flag.
     assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("made", 0), 4, both, both));
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(ORDERS, 4, both, both));
-    // After the storage error, the controller leaves the partition without a leader. The broker
-    // must still not create an empty log, which could be elected leader next.
+    // After the storage error, the controller leaves the partition without a leader. Even then the
+    // broker must not create an empty log, because the empty replica could be elected leader.
     assertEquals(
         ErrorCode.KAFKA_STORAGE_ERROR, broker.applyLeaderAndIsr(ORDERS, -1, 5, both, both));
     assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(ORDERS, 6, both, both));
@@ -233,7 +233,7 @@ class LeaderPartitionTest {
    * records.
    */
   @Test
-  void missingLogIsLoggedAsErrorOnlyIfNoOtherIsrMemberCanLead() {
+  void missingPartitionLogIsReportedAtErrorLevelOnlyIfReplicaIsAloneInIsr() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     Logger logger = (Logger) LoggerFactory.getLogger(ReplicaManager.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();

@@ -101,8 +101,8 @@ class LogDirCheckpointWriterTest {
   }
 
   /**
-   * StopReplica must complete on a full disk, because the controller's other requests wait for it
-   * and space may be freed only when the log's files are removed.
+   * StopReplica must complete even on a full disk. The controller's other requests to this broker
+   * wait for it, and the disk may stay full until the deleted log's files are removed.
    */
   @Test
   void fullDiskAllowsTopicDeletionButDelaysRecreatingTheTopic() throws Exception {

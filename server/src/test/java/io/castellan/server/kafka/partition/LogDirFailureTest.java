@@ -127,7 +127,7 @@ class LogDirFailureTest {
   }
 
   @Test
-  void producerGetsStorageErrorWhenBufferedAppendHitsFullDiskDuringRetention() throws Exception {
+  void bufferedAppendFailsWithStorageErrorIfDiskFillsBeforeItIsWritten() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Path a = disk.root().resolve("a");
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(a), Map.of())) {
@@ -317,8 +317,8 @@ class LogDirFailureTest {
   }
 
   /**
-   * A slow segment fsync must not delay checkpoint writes, because the controller and truncating
-   * followers both wait for them.
+   * A slow segment fsync must not delay checkpoint writes. StopReplica requests wait for these
+   * writes, and so do followers that have truncated their log.
    */
   @Test
   void slowSegmentFsyncDoesNotBlockPartitionDeletion() throws Exception {

@@ -48,7 +48,7 @@ class PendingPartitionMetadataFileWriteTest {
    * topic id to partition.metadata is still pending.
    */
   @Test
-  void failedWriteIsNotRetriedAfterCancel() throws Exception {
+  void failedPartitionMetadataFileWriteIsNotRetriedOnceCancelled() throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
     disk.setFreeSpace(0);
     PendingPartitionMetadataFileWrite pendingWrite =

@@ -72,7 +72,7 @@ class ClientQuotaManagerTest {
   }
 
   @Test
-  void requestTimeThrottleIsCappedAtOneWindow() {
+  void requestPercentageThrottleTimeIsCappedAtOneQuotaWindow() {
     setQuota("clients/<default>", ClientQuotaType.REQUEST_PERCENTAGE, "0.01");
     assertEquals(
         1000,

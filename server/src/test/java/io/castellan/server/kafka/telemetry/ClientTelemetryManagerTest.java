@@ -115,7 +115,7 @@ class ClientTelemetryManagerTest {
   }
 
   @Test
-  void rejectsPushThatIsEarlyHasWrongSubscriptionIdOrFollowsTermination() {
+  void rejectsPushTelemetrySentTooEarlyOrWithWrongSubscriptionIdOrAfterTerminating() {
     subscribe("", "60000");
     int id = telemetry.getSubscription(CLIENT, JAVA).subscriptionId();
     assertEquals(

@@ -82,8 +82,9 @@ class OtlpFuzzTest implements FuzzTarget {
       // fields that the broker skips.
       return true;
     }
-    // Compare the broker's parser with Google's. Use the payload as Google's library serializes it
-    // again, because it then has each field once and in order, as real clients write it.
+    // Compare the broker's parser with Google's protobuf parser. First serialize the payload again
+    // with Google's library, so that each field appears once and in order, as it does in payloads
+    // from real clients.
     assertEquals(points(data), read(data.toByteArray()));
     return true;
   }

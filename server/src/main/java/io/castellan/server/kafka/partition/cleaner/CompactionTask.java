@@ -56,8 +56,8 @@ public final class CompactionTask {
   private @Nullable LogCompactionPass compaction;
 
   /**
-   * How far the replacement of the original segments by the latest compacted segment has
-   * progressed. Written on the log's lane while the cleaner lane waits for the replacement.
+   * The progress of swapping a newly compacted segment into the log in place of the original
+   * segments. The log's lane updates this field while the cleaner lane waits for the swap.
    */
   private SwapState swapState = SwapState.NOT_STARTED;
 
@@ -92,9 +92,9 @@ public final class CompactionTask {
   }
 
   /**
-   * Flushes the closed segments so that the recovery point can advance past the range to compact.
-   * Compaction leaves offset gaps, and recovery treats gaps above the checkpointed recovery point
-   * as data lost in a power failure.
+   * Flushes the closed segments so that the recovery point can advance past the offsets that will
+   * be compacted. This must happen before compaction, which leaves offset gaps. Log recovery would
+   * mistake a gap above the checkpointed recovery point for data lost in a power failure.
    */
   private void flush(@Nullable SegmentFlushTask task) {
     if (task != null) {
@@ -155,9 +155,10 @@ public final class CompactionTask {
   }
 
   /**
-   * Replaces a group of segments with the result of compacting them. Runs on the log's lane.
-   * Returns the last record of each producer, or null if nothing was replaced because the log has
-   * changed or is being moved to another directory.
+   * Replaces a group of segments with their compacted segment. Runs on the log's lane.
+   *
+   * @return the last record of each producer; null if nothing was replaced, which happens when the
+   *     log has changed or is being moved to another directory
    */
   private @Nullable Map<Long, ProducerLastRecord> replace(
       PartitionLog partitionLog, CompactedSegmentReplacement cleaned) {
@@ -224,8 +225,8 @@ public final class CompactionTask {
   }
 
   /**
-   * How far the replacement of the original segments by the latest compacted segment has
-   * progressed.
+   * The progress of swapping a newly compacted segment into the log in place of the original
+   * segments.
    */
   private enum SwapState {
     NOT_STARTED,

@@ -20,7 +20,7 @@ import java.io.IOException;
  * future log, and only reads the source.
  */
 public final class FutureLogCopier {
-  /** Returned when the future log has caught up with the source. */
+  /** The result of a copy step when the future log has caught up with the source log. */
   public static final int CAUGHT_UP = -1;
 
   private static final int CHUNK_BYTES = 1 << 20;

@@ -28,14 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves logs between {@code log.dirs} while they are being written and read (KIP-113). A future log
- * in {@code <partition>.<unique>-future} copies the source on a lane that may block on disk, and
- * concurrent moves take turns. Once it has caught up, the partition's lane copies the last few
- * records and swaps the logs.
+ * Moves logs between {@code log.dirs} while they are being written and read (KIP-113). The source
+ * log is copied to a future log in {@code <partition>.<unique>-future}. Copying runs on a lane that
+ * may block on disk, where concurrent moves take turns. Once the future log has caught up, the
+ * partition's lane copies the last few records and swaps the logs.
  *
  * <p>After a crash, the move resumes from the existing future log when the partition is served
- * again. A crash between the two renames of the swap leaves two identical logs, of which {@link
- * LogDirectories} keeps one at startup.
+ * again. The swap renames two directories, and a crash between the renames leaves two identical
+ * logs. {@link LogDirectories} keeps one of them at startup.
  *
  * <p>Owned by its lane, except for methods marked thread-safe.
  */
@@ -269,8 +269,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
    * every record.
    */
   private void discard(LogDirMove move) {
-    // Resume compaction of the source log again. Cancelling the move already resumed it, but the
-    // partition's lane may have suspended it for this move only after the cancellation.
+    // Resume compaction of the source log, even though cancelling the move has already done so. In
+    // a race, the partition's lane may have suspended compaction after the cancellation.
     resumeCompaction(move);
     PartitionLog future = move.future();
     if (future != null) {

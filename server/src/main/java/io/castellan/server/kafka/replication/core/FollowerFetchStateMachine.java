@@ -35,9 +35,9 @@ public final class FollowerFetchStateMachine {
   public record FetchEpochEndOffset(int epoch) implements Step {}
 
   /**
-   * The follower must truncate its records and leader epochs at and above an offset. This is needed
-   * even if no record is removed, because a former leader may have started an epoch without writing
-   * records, and the new leader does not know that epoch.
+   * The follower must truncate its log and its leader epoch cache to an offset. This step is needed
+   * even if it removes no records: the cache may contain an epoch that has no records and that the
+   * new leader does not know.
    *
    * @param offset the new log end offset
    * @param committedRecords the number of truncated offsets below the high watermark, which were

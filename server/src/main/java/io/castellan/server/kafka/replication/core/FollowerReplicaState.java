@@ -43,12 +43,12 @@ final class FollowerReplicaState {
   }
 
   /**
-   * Resets the state for a new leader epoch.
+   * Resets the leader's view of this follower for a new leader epoch.
    *
-   * @param newLeader whether another broker may have led in between, which invalidates the known
-   *     offsets
-   * @param inIsr whether the follower is in the ISR, in which case it gets the full lag time to
-   *     fetch
+   * @param newLeader whether another broker may have been leader since the previous epoch; if so,
+   *     the follower's known offsets are discarded
+   * @param inIsr whether the follower is in the ISR; if so, it counts as caught up now and has
+   *     {@code replica.lag.time.max.ms} to fetch
    */
   void resetForLeaderEpoch(boolean newLeader, boolean inIsr, long leaderEndOffset, long nowMs) {
     isrJoinRejected = false;

@@ -102,8 +102,8 @@ public final class IsrAndHighWatermarkTracker {
   }
 
   /**
-   * Records that a follower stayed caught up while this partition was idle. During that time the
-   * leader did not process the partition in the follower's Fetch requests.
+   * Records that a follower stayed caught up while this partition was idle. A separate call is
+   * needed because the leader skips an idle partition when it serves the follower's Fetch requests.
    *
    * @param fetchTimeMs the time of the follower's last fetch before the leader's log grew
    */
@@ -223,10 +223,10 @@ public final class IsrAndHighWatermarkTracker {
   /**
    * Records that a request for the pending ISR change got no response.
    *
-   * <p>That request may still arrive and be committed, so rejections of its retries are ignored for
-   * {@code replica.lag.time.max.ms}. They cannot be ignored forever. A change that adds a dead
-   * replica is rejected every time, and that replica holds back the high watermark until the leader
-   * abandons the change.
+   * <p>The request may still reach the controller and be committed. For {@code
+   * replica.lag.time.max.ms}, the change therefore stays pending even if a retry is rejected. The
+   * time limit is needed because a pending change that adds a dead replica would otherwise hold
+   * back the high watermark forever.
    */
   public void onOutcomeUnknown(long nowMs) {
     uncertainUntilMs = nowMs + maxLagMs;

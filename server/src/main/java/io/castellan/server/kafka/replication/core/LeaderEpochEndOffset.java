@@ -14,7 +14,7 @@ public record LeaderEpochEndOffset(int epoch, long endOffset) {
   /** Denotes an unknown offset. */
   public static final long UNDEFINED_OFFSET = -1;
 
-  /** The result when the requested epoch is unknown. */
+  /** The OffsetForLeaderEpoch result for a leader epoch that is unknown. */
   public static final LeaderEpochEndOffset UNDEFINED =
       new LeaderEpochEndOffset(UNDEFINED_EPOCH, UNDEFINED_OFFSET);
 }

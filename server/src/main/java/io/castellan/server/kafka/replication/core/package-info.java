@@ -1,22 +1,21 @@
 /**
- * The replication state machines. The leader side tracks followers and derives the high watermark
- * and ISR changes; the follower side truncates its log to a prefix of the leader's. Both are pure:
- * they use no clock, disk or network.
+ * The replication state machines, which use no clock, disk or network. {@link
+ * io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker} runs on the leader: it
+ * tracks followers and derives the high watermark and ISR changes. {@link
+ * io.castellan.server.kafka.replication.core.FollowerFetchStateMachine} runs on a follower: it
+ * truncates the log to a prefix of the leader's. Each instance belongs to one partition and is
+ * owned by its storage lane.
  *
- * <p>{@link io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker} is the leader
- * side and {@link io.castellan.server.kafka.replication.core.FollowerFetchStateMachine} the
- * follower side. Each instance belongs to one partition and is owned by its storage lane.
+ * <p>The high watermark is computed over the maximal ISR (KIP-497), which includes the followers
+ * that a pending ISR change adds or removes. The leader cannot know whether the controller has
+ * committed a pending change, so a committed record must be on the members of both the old and the
+ * new ISR.
  *
- * <p>The high watermark uses the maximal ISR (KIP-497): a follower being added counts before the
- * controller has confirmed it, and one being removed counts until then. The controller may have
- * committed either change even if its response is lost, and a record is committed only if it is on
- * every ISR that may be in ZooKeeper.
- *
- * <p>Three rules are stricter than Apache Kafka's in ZooKeeper mode. The high watermark does not
- * advance while the ISR is smaller than {@code min.insync.replicas} (the idea of KIP-966, in Apache
- * Kafka since 3.7), so consumed records are on that many replicas. A leader that is re-elected
- * after missing a leader epoch resets its follower state, because the followers may have truncated.
- * A rejected ISR change is treated as final only if no earlier request for it can still arrive.
+ * <p>Three rules are stricter than Apache Kafka's in ZooKeeper mode. First, the high watermark does
+ * not advance while the ISR is smaller than {@code min.insync.replicas} (as in KIP-966 and Apache
+ * Kafka 3.7 and later). Second, a leader that is re-elected after missing a leader epoch resets its
+ * follower state, because the followers may have truncated. Third, the rejection of an ISR change
+ * is final only if no earlier request for that change can still reach the controller.
  */
 @NullMarked
 package io.castellan.server.kafka.replication.core;

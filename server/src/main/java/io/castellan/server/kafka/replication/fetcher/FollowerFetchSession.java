@@ -108,8 +108,9 @@ final class FollowerFetchSession {
         if (latest != null && !latest.equals(previous)) {
           toSend.add(latest);
         }
-        // In a session that uses topic names, do not list a recreated topic as forgotten: that
-        // would remove the new topic along with the deleted one (KIP-516).
+        // If the session uses topic names, do not put a recreated topic in the request's forgotten
+        // topics. The deleted topic and the new one have the same name, so the leader would remove
+        // the new one from the session (KIP-516).
         if (previous != null
             && (latest == null || (usesTopicIds && !latest.topicId().equals(previous.topicId())))) {
           toForget.add(previous);

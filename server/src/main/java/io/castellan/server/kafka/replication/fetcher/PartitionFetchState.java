@@ -58,8 +58,8 @@ final class PartitionFetchState {
   }
 
   /**
-   * Returns true if the Fetch with this sequence number was sent with the partition's current fetch
-   * parameters.
+   * Returns true if the Fetch request with this sequence number included the partition's current
+   * fetch offset, rather than an outdated one.
    */
   boolean isIncludedIn(int fetchNumber) {
     return pendingFetch() != null && firstFetchNumber <= fetchNumber;

@@ -124,8 +124,8 @@ final class ReplicaFetcher {
   }
 
   /**
-   * Notes that a partition has changed its leader or leader epoch and must be dropped before the
-   * next request. Thread-safe.
+   * Flags that some partition's leader or leader epoch has changed. The fetcher then drops such
+   * partitions before its next request. Thread-safe.
    */
   void markStalePartitions() {
     if (!hasStalePartitions) {
@@ -200,8 +200,9 @@ final class ReplicaFetcher {
   private void onPartitionReady(PartitionFetchState fetchState, ReplicaFetcherAction next) {
     partitionsInProgress--;
     if (partitions.get(fetchState.partition().topicPartition()) == fetchState) {
-      // The partition may have been removed from this fetcher, or added again, while it processed
-      // the response. Apply its next action only if neither happened.
+      // Apply the partition's next action only if its fetch state is still current. The partition
+      // may have been removed from this fetcher, or removed and added again, while the response was
+      // being processed.
       applyNextAction(fetchState, next);
     }
     maybeSendRequest();

@@ -111,8 +111,9 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   }
 
   /**
-   * Prepares for broker shutdown. The current partitions are still fetched, but a new leader or
-   * leader epoch is followed only if this broker is in the partition's ISR.
+   * Prepares for broker shutdown. Fetching continues for the current partitions. If a partition's
+   * leader or leader epoch changes from now on, fetching resumes only if this broker is in the
+   * partition's ISR.
    */
   public void beginShutdown() {
     shuttingDown = true;

@@ -24,8 +24,8 @@ final class ReplicaFetcherResponseHandler {
   private final ReplicaFetcher fetcher;
 
   /**
-   * The partitions whose error in the current response differs from their previous one, grouped by
-   * error for logging.
+   * The partitions whose error code has changed since the previous response, grouped by error code
+   * for logging.
    */
   private final Map<ErrorCode, List<PartitionFetchState>> errorsToLog =
       new EnumMap<>(ErrorCode.class);

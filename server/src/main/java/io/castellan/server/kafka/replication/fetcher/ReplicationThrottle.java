@@ -8,8 +8,8 @@ import io.castellan.server.lane.Clock;
  * Limits the replication rate of out-of-sync replicas so that they do not starve clients (KIP-73).
  * There is one instance for the leader side and one for the follower side. Thread-safe.
  *
- * <p>As in Apache Kafka, the rate is measured over the recent sample windows, so a new throttle
- * allows an initial burst of their combined quota.
+ * <p>As in Apache Kafka, the rate is averaged over several sample windows. These start empty, so a
+ * new throttle allows an initial burst as large as the quota of all windows together.
  */
 public final class ReplicationThrottle {
   /** The dynamic throttle config: the rate and the throttled replicas. */

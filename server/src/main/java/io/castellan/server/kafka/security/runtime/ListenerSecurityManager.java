@@ -57,9 +57,9 @@ public final class ListenerSecurityManager {
   /**
    * Configures security from server.properties alone.
    *
-   * @throws ConfigException if the config is invalid; the message names the key. Not thrown if a
-   *     password encoder secret is set, because the missing passwords may then be stored in
-   *     ZooKeeper
+   * @throws ConfigException if the config is invalid and no password encoder secret is set; the
+   *     message names the key. With a secret, validation waits for the dynamic config in ZooKeeper,
+   *     which may supply missing passwords
    */
   public ListenerSecurityManager(
       BrokerConfig config, ListenerSecurityFactory securityFactory, Codecs codecs)
@@ -154,12 +154,14 @@ public final class ListenerSecurityManager {
   }
 
   /**
-   * Applies a change to this broker's dynamic config. Each change was validated on its own before
-   * it was written to ZooKeeper. Two quick changes may arrive here combined, and the combination is
-   * applied as far as possible.
+   * Applies a change to this broker's dynamic config.
    *
-   * @return the listeners that the broker should have, or null if the config is invalid, in which
-   *     case the error is logged and nothing changes
+   * <p>Two changes made in quick succession may arrive as one. Each was validated separately before
+   * it was written to ZooKeeper, so the parts of the combined change that can take effect are
+   * applied.
+   *
+   * @return the listeners that the broker should have; null if the config is invalid, in which case
+   *     the error is logged and nothing changes
    */
   public @Nullable ListenerSettings update(Map<String, String> stored) {
     Map<String, String> dynamicConfig = decrypt(stored);
@@ -246,7 +248,7 @@ public final class ListenerSecurityManager {
   }
 
   /**
-   * Returns the security for outgoing connections to the listener of the same name on other
+   * Returns the TLS and SASL setup for connections from this broker to the given listener on other
    * brokers.
    */
   public ChannelSecurityInitializer interBrokerSecurity(String listener) {

@@ -30,8 +30,8 @@ final class ShareCoordinatorPartitionWriteQueue {
   private boolean writing;
 
   /**
-   * Whether a failed append may have reached the log, in which case the next record must be a
-   * snapshot.
+   * Whether an append that was reported as failed may still have reached the log. If so, the next
+   * record must be a full ShareSnapshot rather than a ShareUpdate.
    */
   private boolean logMayDiverge;
 

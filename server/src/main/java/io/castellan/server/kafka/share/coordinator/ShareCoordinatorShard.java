@@ -299,9 +299,9 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns true, so that loading finishes only once the whole ISR has the loaded records.
-   * Otherwise a partition leader could act on state that the next coordinator does not have, and
-   * redeliver completed records.
+   * Returns true, so that the coordinator does not become active until the records that it loaded
+   * are replicated to the whole ISR. Otherwise a partition leader could act on state that is lost
+   * in a coordinator failover, and redeliver completed records.
    */
   @Override
   public boolean waitsForReplicas() {
@@ -321,9 +321,9 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       CoordinatorRecordsAndResponses out) {}
 
   /**
-   * Does nothing when a transaction commits on the share state topic. Coordinators never write to
-   * this topic transactionally. A client with write access can, but the coordinator has already
-   * applied such records when it replayed them.
+   * Does nothing, because share coordinators never write to {@code __share_group_state}
+   * transactionally. A client with write access could do so, but its records are applied during
+   * replay, without waiting for the commit.
    */
   @Override
   public void onTransactionCommitted(long nowMs) {}

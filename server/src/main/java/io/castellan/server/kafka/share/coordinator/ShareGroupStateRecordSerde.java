@@ -71,8 +71,7 @@ final class ShareGroupStateRecordSerde {
     return CODECS.of(type, in.readShort()).read(in);
   }
 
-  // The cast is safe, because Java records are final and the message's runtime class is therefore
-  // exactly T.
+  // The cast is safe: Java record classes are final, so the message's runtime class is exactly T.
   @SuppressWarnings("unchecked")
   private static <T extends Record> byte[] serialize(short prefix, T message) {
     ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);

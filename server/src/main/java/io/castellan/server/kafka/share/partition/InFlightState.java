@@ -63,8 +63,8 @@ record InFlightState(
   }
 
   /**
-   * Returns a copy whose pending state is the given one. The pending state takes effect once the
-   * share coordinator has persisted it.
+   * Returns a copy with the record state that will take effect once the share coordinator has
+   * persisted it.
    */
   InFlightState withPendingState(RecordState after) {
     return new InFlightState(state, deliveryCount, memberId, lockedUntilMs, after);

@@ -24,8 +24,8 @@ final class PendingDeadLetterTracker {
   }
 
   /**
-   * Records whether a member's acknowledgement rejected these offsets. Called before the
-   * acknowledgement is persisted, which may still fail.
+   * Remembers whether a member acknowledged these offsets with REJECT. Called before the
+   * acknowledgement is written to the share coordinator, so the write may still fail.
    */
   void onAcknowledged(long first, long last, boolean isRejected) {
     for (long offset = first; offset <= last; offset++) {

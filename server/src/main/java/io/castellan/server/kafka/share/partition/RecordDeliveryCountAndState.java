@@ -9,7 +9,8 @@ public record RecordDeliveryCountAndState(short count, RecordState state)
     implements Comparable<RecordDeliveryCountAndState> {
 
   /**
-   * Merges a state batch into the known states, keeping the more advanced state for each offset.
+   * Merges a batch of record states into {@code states}. For each offset, the entry with the higher
+   * delivery count wins, and the record state breaks a tie.
    */
   public static void merge(
       OffsetRangeMap<RecordDeliveryCountAndState> states,

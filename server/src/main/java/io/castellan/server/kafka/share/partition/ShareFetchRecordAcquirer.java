@@ -7,9 +7,9 @@ import java.util.List;
  * Acquires the available records among the fetched batches for one member, within the limits of the
  * request and the group. Each instance is used once.
  *
- * <p>A record with a high delivery count may be a poison record that makes its whole batch fail.
- * From half the delivery limit on, such records are therefore delivered in shrinking batches, and
- * alone on the last attempt, as in Apache Kafka.
+ * <p>A record that is redelivered often may be a poison record that makes the consumer fail its
+ * whole batch. Once the delivery count reaches half the delivery limit, each attempt therefore
+ * delivers fewer records at a time. The last attempt delivers a single record, as in Apache Kafka.
  */
 final class ShareFetchRecordAcquirer {
   private final SharePartitionInFlightRecords window;

@@ -284,7 +284,10 @@ public final class SharePartition {
         && window.earliestLockExpiryMs() == Long.MAX_VALUE;
   }
 
-  /** Fails all waiting acknowledgements, because this instance is being discarded. */
+  /**
+   * Fails all acknowledgements that still wait for a state write. Called when the share partition
+   * is unloaded.
+   */
   public void close(ErrorCode error) {
     stateWriteQueue.close(error);
   }

@@ -88,7 +88,10 @@ final class SharePartitionStateWriteQueue {
     queued.unconditional.addAll(batches);
   }
 
-  /** Queues a write of the newly chosen start offset, so that the next leader uses the same one. */
+  /**
+   * Queues a write of the share-partition start offset that this leader has just chosen, so that
+   * the next leader does not choose a different one.
+   */
   void enqueueStartOffset() {
     queued.startOffsetChanged = true;
   }
@@ -115,7 +118,7 @@ final class SharePartitionStateWriteQueue {
   }
 
   /**
-   * Handles the result of the write.
+   * Handles the share coordinator's response to a state write.
    *
    * @return true if the write is complete, false if it will be retried
    */

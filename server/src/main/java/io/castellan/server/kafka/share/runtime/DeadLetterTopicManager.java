@@ -37,8 +37,8 @@ public final class DeadLetterTopicManager {
   private final TopicOperations operations;
 
   /**
-   * The dead-letter topics that are being created. They are tracked because a new topic's metadata
-   * reaches this broker before its config does.
+   * The dead-letter topics that are being created. Such a topic may already appear in this broker's
+   * metadata before its topic config has arrived.
    */
   private final Set<String> topicsBeingCreated = ConcurrentHashMap.newKeySet();
 

@@ -49,9 +49,9 @@ final class ShareFetchReader {
   }
 
   /**
-   * Returns how many bytes a member could fetch now, up to {@code wantedBytes}, without acquiring
-   * any records. If waiting for more appends would not give the member more data, returns {@code
-   * wantedBytes} so that the fetch does not wait.
+   * Returns how many bytes a member could fetch now, capped at {@code wantedBytes}. Does not
+   * acquire any records. If further appends could not increase that number, returns {@code
+   * wantedBytes}, so that the share fetch stops waiting.
    */
   static int readyBytes(
       SharePartition sharePartition, LogView view, SharePartitionConfig config, int wantedBytes) {

@@ -75,9 +75,10 @@ final class SharePartitionHolder {
   private record QueuedTask(Task task, Consumer<ErrorCode> onError) {}
 
   /**
-   * Creates an empty holder.
+   * Creates a holder whose share partition is not loaded yet.
    *
-   * @param onUnused runs on the lane when nothing is loaded, loading or queued
+   * @param onUnused runs on the lane when the share partition is neither loaded nor being loaded,
+   *     and no task is waiting for it
    */
   SharePartitionHolder(
       SharePartitionKey key,
@@ -285,12 +286,12 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Wakes at most one waiting share fetch per available record, longest waiting first. Waking all
-   * would be wasteful: hundreds may be waiting, each one retries all its partitions, and most state
-   * writes make no record available.
+   * Wakes at most one waiting share fetch per available record, starting with the one that has
+   * waited longest. Waking all of them would be wasteful, because there may be hundreds and each
+   * would read all its partitions again.
    *
-   * <p>A woken fetch may get its records from other partitions instead, so this partition is
-   * checked again shortly afterwards.
+   * <p>A woken fetch may take records from other partitions and leave this partition's records
+   * unacquired. This partition is therefore checked again shortly afterwards.
    */
   private void wakeForRecords(SharePartition current, long recheckDelayMs) {
     HostedPartitionHandle source = partition;
@@ -345,9 +346,9 @@ final class SharePartitionHolder {
   }
 
   /**
-   * Queues a task that removes this object from the share partition manager. The task does nothing
-   * if the share partition is being reloaded by then, as happens after a leader epoch change.
-   * Removing it during a reload could leave two objects managing one share partition.
+   * Queues a task that removes this holder from the share partition manager if it is unused. The
+   * holder stays if its share partition is being reloaded, for example after a leader epoch change.
+   * Otherwise a second holder could be created for the same share partition.
    */
   private void removeIfUnused() {
     lane.execute(

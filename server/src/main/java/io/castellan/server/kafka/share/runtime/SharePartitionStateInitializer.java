@@ -63,12 +63,13 @@ public final class SharePartitionStateInitializer implements ShareGroupStateClie
   }
 
   /**
-   * Initializes one share partition.
+   * Initializes one share partition at the share coordinator.
    *
-   * <p>The share coordinator may already have state with a higher epoch. If the group's current
-   * epoch is at least that high, a later request of this group wrote the state, and it is kept.
-   * Otherwise the state was left by an earlier group with the same id, and is deleted first. If
-   * another broker now coordinates the group, nothing is done.
+   * <p>If the share coordinator already has state with a higher state epoch, that epoch is compared
+   * with the current group epoch. If the group epoch is at least as high, this group wrote the
+   * state, and the state is kept. Otherwise the state belongs to an earlier group with the same id,
+   * and is deleted before the partition is initialized. The state is left alone if another broker
+   * now coordinates the group.
    */
   void initialize(
       SharePartitionKey key, int stateEpoch, long startOffset, Consumer<ErrorCode> callback) {

@@ -16,15 +16,18 @@ public record EndTxnParams(
     long spareProducerId) {
 
   /**
-   * Creates a request without a spare producer id. A spare id is needed only in the rare case that
-   * the producer epoch is exhausted.
+   * Creates an EndTxn request without a replacement producer id. One is needed only in the rare
+   * case that the producer epoch is exhausted.
    */
   public EndTxnParams(
       TransactionalProducerIdentity producer, boolean committed, boolean bumpsEpoch) {
     this(producer, committed, bumpsEpoch, RecordBatch.NO_PRODUCER_ID);
   }
 
-  /** Returns a copy with a spare producer id. */
+  /**
+   * Returns a copy with a newly allocated producer id, which the producer switches to if its epoch
+   * is exhausted.
+   */
   public EndTxnParams withSpareProducerId(long id) {
     return new EndTxnParams(producer, committed, bumpsEpoch, id);
   }

@@ -16,8 +16,9 @@ import java.util.function.Consumer;
 final class EndTxnProcessor {
   /**
    * The initial backoff before retrying a failed write of transaction markers or of a
-   * CompleteCommit or CompleteAbort record. It is short because a leader change ends quickly, and
-   * grows on each failure because a broker restart takes longer.
+   * CompleteCommit or CompleteAbort record. It is short, so that the retry follows soon after a
+   * leader change. The backoff grows with each failure, to cover longer outages such as a broker
+   * restart.
    */
   private static final int INITIAL_BACKOFF_MS = 50;
 
@@ -27,8 +28,9 @@ final class EndTxnProcessor {
   private int coordinatorEpoch;
 
   /**
-   * When to next check whether a failed write of transaction markers or of a CompleteCommit or
-   * CompleteAbort record is due for a retry. It is never later than the earliest pending retry.
+   * The time of the next check for failed writes that are due for a retry. It is never later than
+   * the earliest pending retry. Retries cover transaction markers and CompleteCommit or
+   * CompleteAbort records.
    */
   private long wakeAtMs = Long.MAX_VALUE;
 

@@ -57,8 +57,8 @@ final class InitProducerIdProcessor {
         out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
         return;
       }
-      // Abort the open transaction with a bumped epoch, which fences the old producer. No producer
-      // is given that epoch: after the abort, the epoch is bumped again for this InitProducerId
+      // Abort the open transaction with a bumped epoch, which fences the old producer. After the
+      // abort, the epoch is bumped a second time for the producer that sent this InitProducerId
       // request.
       endTxnProcessor.fence(
           entry,
@@ -120,9 +120,9 @@ final class InitProducerIdProcessor {
   }
 
   /**
-   * Returns whether the request's producer id is valid. The current id is always valid. The
-   * previous id is valid only in a retry of the request that replaced it when its epoch was
-   * exhausted.
+   * Returns whether the producer id in an InitProducerId request is valid. The current id is always
+   * valid. The previous id is valid only with an exhausted epoch, which means that the client is
+   * retrying the request that replaced the id.
    */
   private static boolean isValidProducerId(
       InitProducerIdParams request,
@@ -142,8 +142,8 @@ final class InitProducerIdProcessor {
       CoordinatorRecordsAndResponses out) {
     boolean isCurrent = !request.hasProducerId() || request.epoch() == current.epoch();
     if (!isCurrent) {
-      // A request with the previous epoch is a retry whose response was lost, and gets the current
-      // epoch. Any other stale epoch is fenced.
+      // An InitProducerId request with the previous epoch is a retry after a lost response, so
+      // return the current epoch. Any other stale epoch gets PRODUCER_FENCED.
       out.respond(
           callback,
           request.epoch() == entry.lastEpoch

@@ -8,8 +8,8 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  *
  * @param producerId -1 on error
  * @param epoch -1 on error
- * @param needsProducerId true if nothing was changed and the caller must retry with a spare
- *     producer id
+ * @param needsProducerId true if nothing was changed, and the caller must allocate a new producer
+ *     id and repeat the request with it
  */
 public record ProducerIdAndEpochResult(
     ErrorCode error, long producerId, short epoch, boolean needsProducerId) {

@@ -8,7 +8,7 @@ package io.castellan.server.kafka.txn.core;
  */
 public record ProducerIdBlock(long first, long last) {
 
-  /** The number of ids in a block, which is the same in every release. */
+  /** The number of producer ids in a block, which is the same in every Apache Kafka release. */
   public static final int SIZE = 1000;
 
   /** Validates the bounds. */

@@ -193,7 +193,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     return entries.values().stream().map(entry -> entry.current).filter(Objects::nonNull).toList();
   }
 
-  /** Handles marker results; see {@link TxnMarkerWriter}. */
+  /**
+   * Handles the per-partition results of writing a transaction's commit or abort markers; see
+   * {@link TxnMarkerWriter}.
+   */
   public void onMarkers(
       TxnMarkers sent,
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
@@ -220,9 +223,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns true, so that the coordinator finishes loading only once the whole ISR has the
-   * transaction log records that it loaded. Otherwise it could write markers for a commit or abort
-   * decision that is then lost in a failover.
+   * Returns true, so that the coordinator does not become active until the transaction log records
+   * that it loaded are replicated to the whole ISR. Otherwise it could write markers for a commit
+   * or abort decision that is then lost in a failover.
    */
   @Override
   public boolean waitsForReplicas() {
@@ -230,10 +233,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Returns false, so that the shard is not reloaded when the wall clock jumps. A reload is unsafe,
-   * because a marker sent before it could arrive late and end the producer's next transaction. It
-   * is also unnecessary, because clock jumps do not affect the timeouts of transactions started on
-   * this shard.
+   * Returns false, so that the shard is not reloaded when the wall clock jumps. Reloading is
+   * unsafe: a transaction marker sent before the reload could arrive late and end the producer's
+   * next transaction. Reloading is also unnecessary, because clock jumps do not affect the timeouts
+   * of transactions started on this shard.
    */
   @Override
   public boolean reloadsOnClockJump() {
@@ -257,9 +260,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
-   * Schedules the expiration checks when a transaction that wrote to {@code __transaction_state}
-   * commits. Coordinators never write to this topic transactionally, but a client with write access
-   * can. Such a client's records have already been replayed and may have added transactional ids.
+   * Schedules the checks that expire transactional ids, when a transaction that wrote to {@code
+   * __transaction_state} commits. Coordinators never write to this topic transactionally, but a
+   * client with write access can. That client's records may have added transactional ids, which
+   * must expire too.
    */
   @Override
   public void onTransactionCommitted(long nowMs) {

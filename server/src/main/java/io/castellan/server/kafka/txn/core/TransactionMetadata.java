@@ -11,13 +11,15 @@ import java.util.TreeSet;
  * The persistent state of a transactional id. Immutable; every change is a new log record.
  *
  * @param id the transactional id
- * @param producerId the current producer id; while a transaction completes, the id that wrote it
+ * @param producerId the current producer id; while a transaction is completing, the producer id
+ *     that the transaction used
  * @param epoch the producer epoch; lower epochs are fenced
  * @param timeoutMs the transaction timeout
  * @param partitions the partitions of the open transaction, sorted; empty if there is none
  * @param startMs the start time of the last transaction; -1 before the first
  * @param updatedMs the time of this state change
- * @param epochBump the transaction V2 state
+ * @param epochBump whether the producer uses transaction V2, and its previous or next producer id
+ *     if the id is being replaced
  */
 public record TransactionMetadata(
     String id,
@@ -96,10 +98,11 @@ public record TransactionMetadata(
 
   /**
    * Prepares a commit or abort that bumps the producer epoch (transaction V2). The markers carry
-   * the new epoch, which fences any delayed requests of this transaction. No transaction needs to
-   * be open.
+   * the new epoch, which fences any delayed requests of this transaction. This may be called even
+   * if no transaction is open.
    *
-   * @param spareProducerId the next producer id, used if the epoch is exhausted
+   * @param spareProducerId an unused producer id, which replaces the current one if the epoch is
+   *     exhausted
    */
   TransactionMetadata prepareEndWithEpochBump(boolean committed, long spareProducerId, long nowMs) {
     TxnProducerIdRotation nextEpochBump =
@@ -113,10 +116,12 @@ public record TransactionMetadata(
    * Prepares an abort by the coordinator. The markers carry a higher epoch, so that partitions
    * reject further writes from the producer.
    *
-   * <p>In transaction V2, the producer's own EndTxn bumps the epoch by one. Fencing bumps it by
-   * two, to a value that no producer is given, so that a retried EndTxn cannot mistake the abort
-   * for its own result. On overflow the epoch is capped at {@code Short.MAX_VALUE}. That value is
-   * also safe, because an EndTxn reaches it only when it assigns a new producer id.
+   * <p>In transaction V2, fencing bumps the epoch by two, whereas the producer's own EndTxn bumps
+   * it by one. A retried EndTxn therefore cannot mistake the coordinator's abort for its own
+   * result. No producer is given the fencing epoch.
+   *
+   * <p>The epoch is capped at {@code Short.MAX_VALUE}. This is still unambiguous, because an EndTxn
+   * that reaches this epoch also assigns a new producer id.
    */
   TransactionMetadata prepareFence(long nowMs) {
     int fencingEpoch = epoch + (epochBump.bumpsEpoch() ? 2 : 1);
@@ -139,7 +144,10 @@ public record TransactionMetadata(
         nextEpochBump);
   }
 
-  /** Returns the completed state, once all markers are written. */
+  /**
+   * Returns a copy in the CompleteCommit or CompleteAbort state. Called once all transaction
+   * markers are written.
+   */
   TransactionMetadata complete(long nowMs) {
     return transitionTo(
         state == KafkaTransactionState.PREPARE_COMMIT

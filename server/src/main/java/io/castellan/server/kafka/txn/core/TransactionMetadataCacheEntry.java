@@ -74,7 +74,7 @@ final class TransactionMetadataCacheEntry {
    */
   interface WriteCallback {
     /**
-     * Handles the result of the write.
+     * Handles the result of writing a state transition to the transaction log.
      *
      * @param error {@link ErrorCode#NONE} if the transition is committed and applied; otherwise the
      *     error for the client

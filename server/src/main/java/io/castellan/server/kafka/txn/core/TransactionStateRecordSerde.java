@@ -16,15 +16,14 @@ import java.util.TreeSet;
 /**
  * Serializes {@code __transaction_state} records: an int16 version followed by the message fields.
  *
- * <p>Version 1 adds the {@link TxnProducerIdRotation}. Apache Kafka 3.4.1 and later can read
- * version 1 and ignore its unknown fields (KIP-915). Older brokers stop loading at the first
- * version 1 record and miss all later transactional ids. Version 1 is therefore written only while
- * {@code transaction.version} is finalized, which guarantees that the cluster has no such brokers.
- * They cannot rejoin even after a downgrade, because version 1 records remain until compaction
- * removes them, which has no time bound.
+ * <p>Version 1 adds the {@link TxnProducerIdRotation} fields. Without them, a producer that retries
+ * EndTxn at a new coordinator is fenced instead of getting its result.
  *
- * <p>With version 0, a producer that retries EndTxn at a new coordinator is fenced instead of
- * getting its result.
+ * <p>Apache Kafka 3.4.1 and later can read version 1 (KIP-915). An older broker stops loading at
+ * the first version 1 record and misses all later transactional ids. Version 1 is therefore written
+ * only while {@code transaction.version} is finalized, which guarantees that the cluster has no
+ * older brokers. Downgrading that feature does not make older brokers safe to add, because version
+ * 1 records stay in the log until compaction removes them.
  */
 final class TransactionStateRecordSerde {
   private static final short KEY_VERSION = 0;
@@ -38,9 +37,9 @@ final class TransactionStateRecordSerde {
   private TransactionStateRecordSerde() {}
 
   /**
-   * Returns the log record for the metadata.
+   * Returns the {@code __transaction_state} record for a transaction's metadata.
    *
-   * @param useV1Records whether all brokers can read version 1
+   * @param useV1Records whether all brokers can read version 1 of the record format
    */
   static CoordinatorRecord of(TransactionMetadata transaction, boolean useV1Records) {
     TxnProducerIdRotation epochBump =
@@ -140,8 +139,7 @@ final class TransactionStateRecordSerde {
     return serialize(KEY_VERSION, new TransactionLogRecord.Key(id));
   }
 
-  // The cast is safe, because Java records are final and the message's runtime class is therefore
-  // exactly T.
+  // The cast is safe: Java record classes are final, so the message's runtime class is exactly T.
   @SuppressWarnings("unchecked")
   private static <T extends Record> byte[] serialize(short version, T message) {
     ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);

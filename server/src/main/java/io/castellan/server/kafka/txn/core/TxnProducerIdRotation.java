@@ -3,11 +3,11 @@ package io.castellan.server.kafka.txn.core;
 import io.castellan.kafka.protocol.record.RecordBatch;
 
 /**
- * The transaction V2 (KIP-890) state of a transactional id. Every commit or abort bumps the
- * producer epoch, and an exhausted epoch rotates the producer id.
+ * The state that transaction V2 (KIP-890) adds to a transactional id. Every commit or abort bumps
+ * the producer epoch, and when the epoch is exhausted the producer gets a new producer id.
  *
- * @param bumpsEpoch whether the last change used transaction V2
- * @param previousProducerId the producer id that the last rotation replaced; -1 for none
+ * @param bumpsEpoch whether the last state change used transaction V2
+ * @param previousProducerId the producer id that was most recently replaced; -1 for none
  * @param nextProducerId the producer id that takes over when the transaction completes; -1 if it
  *     stays the same
  */

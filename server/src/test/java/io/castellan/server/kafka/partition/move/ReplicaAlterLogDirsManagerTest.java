@@ -155,7 +155,7 @@ class ReplicaAlterLogDirsManagerTest {
   }
 
   @Test
-  void rejectsUnknownDirectoryAndRemembersDirectoryForPartitionNotYetHosted() {
+  void rejectsMoveToUnknownLogDirAndCreatesNewPartitionInRequestedLogDir() {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs(root), SMALL_SEGMENTS)) {
       broker.becomeLeader(PARTITION, 1);
       String unknownDirectory = root.resolve("c").toString();
@@ -201,7 +201,7 @@ class ReplicaAlterLogDirsManagerTest {
   /** Simulates a power loss between the two renames that complete a move. */
   @ParameterizedTest
   @ValueSource(strings = {"a", "b"})
-  void partialLastBatchIsIgnoredWhenComparingDuplicateLogsOfPartition(String name)
+  void tornLastBatchDoesNotCountAsDivergenceWhenPartitionExistsInTwoLogDirs(String name)
       throws Exception {
     createLogInBothDirectories();
     Path torn = root.resolve(name).resolve("one-0/00000000000000000000.log");

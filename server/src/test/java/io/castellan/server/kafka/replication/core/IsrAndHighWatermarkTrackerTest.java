@@ -52,7 +52,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void isrChangeStaysPendingIfRetryIsRejectedButFirstAttemptMayCommit() {
+  void isrChangeWithLostResponseStaysPendingEvenIfItsRetryIsRejected() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     tracker.onOutcomeUnknown(NOW);
@@ -78,7 +78,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void followerThatNeverFetchedIsNotCaughtUpWhenClockStartsNearZero() {
+  void followerThatNeverFetchedDoesNotHoldBackHighWatermarkJustAfterClockStarts() {
     IsrAndHighWatermarkTracker freshTracker =
         new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibilityChecker.ALLOW_ALL);
     freshTracker.becomeLeader(
@@ -103,7 +103,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void leaderResetsFollowerOffsetsWhenLeaderEpochIncreasesByMoreThanOne() {
+  void leaderForgetsFollowerOffsetsIfAnotherBrokerMayHaveLedInBetween() {
     becomeLeader(6, 8, List.of(1, 2));
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     assertEquals(10, tracker.highWatermark(0, 10, 1, NOW));
@@ -139,9 +139,8 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   /**
-   * As an optimization, the leader does not read an idle partition when it serves a caught-up
-   * follower's Fetch. Such a Fetch must still count as a fetch of that partition when the
-   * follower's lag time is computed.
+   * As an optimization, the leader skips an idle partition when it serves a caught-up follower's
+   * Fetch. The follower must still count as caught up on that partition at the time of the Fetch.
    */
   @Test
   void caughtUpFollowerOfLongIdlePartitionStaysInIsrAfterNextAppend() {

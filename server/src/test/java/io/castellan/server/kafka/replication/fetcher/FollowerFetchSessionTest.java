@@ -49,7 +49,7 @@ class FollowerFetchSessionTest {
   }
 
   @Test
-  void sessionUsingTopicNamesDoesNotListRecreatedTopicAsForgotten() {
+  void recreatedTopicIsNotSentInForgottenTopicsWhenFetchSessionUsesTopicNames() {
     next(List.of(entry("a", 0, 1)), false);
     assertTrue(session.handleResponse(ErrorCode.NONE, 5));
     FollowerFetchSession.Entry recreated =
@@ -68,7 +68,10 @@ class FollowerFetchSessionTest {
     assertEquals("5/0 a@1 old@1 gone:[]", describe(mixed));
   }
 
-  /** Builds the next request after setting the session to exactly these partitions. */
+  /**
+   * Updates the fetch session to contain exactly these partitions, and builds its next Fetch
+   * request.
+   */
   private FollowerFetchSession.RequestData next(
       List<FollowerFetchSession.Entry> all, boolean topicIdsSupported) {
     for (TopicPartition before : previousPartitions) {

@@ -162,7 +162,7 @@ class SharePartitionManagerTest {
    * partitions instead, so a second fetch must then be woken.
    */
   @Test
-  void wakesSecondWaitingFetchWhenFirstDoesNotAcquireReleasedRecords() throws Exception {
+  void releasedRecordsWakeNextDelayedShareFetchIfFirstDoesNotAcquireThem() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));

@@ -60,8 +60,8 @@ final class SimulatedTxnPartition {
     }
     if (marker.bumpsEpoch() && marker.epoch() == producer.epoch && !producer.open.isEmpty()) {
       // KIP-1228: ignore this marker, which is a late duplicate from the previous transaction. The
-      // open transaction's records carry the marker's bumped epoch, so they were written after the
-      // original marker.
+      // open transaction already uses the epoch in the marker, so it began after the original
+      // marker bumped the epoch.
       return TxnMarkerOutcome.DONE;
     }
     producer.epoch = marker.epoch();
