@@ -191,9 +191,9 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
     lastWrittenNanos = System.nanoTime();
     ChannelHandlerContext active = activeContext();
     if (active.channel() instanceof LocalChannel) {
-      // Defer the flush on an in-process Netty LocalChannel. Such a channel delivers data to its
-      // peer synchronously during a flush and ignores any nested flush, so neither end may flush
-      // while the other end's flush is still running.
+      // Defer the flush on an in-process Netty LocalChannel. A flush on such a channel runs the
+      // peer's handler synchronously. If that handler causes another flush, Netty ignores it, so
+      // flushes must not be nested.
       active.executor().execute(active::flush);
     } else {
       active.flush();
@@ -269,8 +269,8 @@ final class ZkClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   /**
    * Sends a ping when one is due, or closes the connection on a read timeout. If this timer fires
-   * late, the process was paused and a response may be waiting unread. The read timeout is then not
-   * checked until the timer fires again.
+   * late, the read timeout check is skipped once: the process was paused, so a response may be
+   * waiting unread.
    */
   private void tick() {
     long now = System.nanoTime();

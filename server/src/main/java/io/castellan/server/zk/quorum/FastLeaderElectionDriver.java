@@ -103,8 +103,8 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
 
   /**
    * Returns whether a server was in the LOOKING state at or after {@code sinceMs}. A real voter is
-   * always LOOKING before it connects to a leader, which distinguishes it from a peer that only
-   * claims its server ID.
+   * always LOOKING before it connects to a leader. A peer that was not may be using the voter's
+   * server ID falsely.
    */
   boolean wasLookingSince(long serverId, long sinceMs) {
     return election.wasLookingSince(serverId, sinceMs);
@@ -121,7 +121,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     execute(election.designateLeader(candidateState(), leader));
   }
 
-  /** Records the established leader's epoch for later notifications. */
+  /** Records the established leader's epoch, so that later election notifications carry it. */
   void onEpochEstablished(long epoch) {
     election.onEpochEstablished(epoch);
   }

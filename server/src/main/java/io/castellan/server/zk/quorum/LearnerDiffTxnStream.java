@@ -20,15 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams committed transactions from the transaction log to a learner. A dedicated lane reads one
- * chunk ahead of the socket, so memory use is bounded and neither a slow disk nor a slow learner
- * blocks other work. Owned by the connection's event loop, except for the reader state.
+ * Streams committed transactions from the transaction log to a learner. A dedicated lane reads the
+ * log, staying at most one chunk ahead of what has been sent. Memory use is therefore bounded, and
+ * neither a slow disk nor a slow learner blocks other work. Owned by the connection's event loop,
+ * except for the fields that the reading lane uses.
  */
 final class LearnerDiffTxnStream implements ChunkedInput<ByteBuf> {
   private static final Logger log = LoggerFactory.getLogger(LearnerDiffTxnStream.class);
   private static final int CHUNK_BYTES = 1 << 16;
 
-  /** The interval for polling for transactions that are not yet in the log. */
+  /**
+   * How often a DIFF sync polls the transaction log while it waits for committed transactions to be
+   * written to the log.
+   */
   private static final int POLL_INTERVAL_MS = 5;
 
   /**
@@ -44,21 +48,21 @@ final class LearnerDiffTxnStream implements ChunkedInput<ByteBuf> {
   private final long afterZxid;
   private final long untilZxid;
 
-  // Owned by the event loop.
+  // The following fields are owned by the connection's event loop.
   private @Nullable ByteBuf readyChunk;
   private boolean reading;
   private boolean ended;
   private boolean closed;
   private long sentBytes;
 
-  // Owned by the lane that reads the transaction log.
+  // The following fields are owned by the lane that reads the transaction log.
   private @Nullable TxnLogRangeIterator range;
   private int polls;
 
   /**
-   * Creates the stream.
+   * Creates a stream of logged transactions for a learner's DIFF sync.
    *
-   * @param lane the lane that reads the log, which has no latency-sensitive work
+   * @param lane the lane that reads the transaction log; it must not run latency-sensitive work
    */
   LearnerDiffTxnStream(
       Lane lane, TxnLogDiffSyncSource syncSource, Channel channel, long afterZxid, long untilZxid) {
@@ -84,8 +88,8 @@ final class LearnerDiffTxnStream implements ChunkedInput<ByteBuf> {
   }
 
   /**
-   * Returns null while the next chunk is being read. The transfer is resumed when the read
-   * completes.
+   * Returns the next chunk of transactions, or null if it is still being read from disk. The
+   * transfer is resumed when the read completes.
    */
   @Override
   public @Nullable ByteBuf readChunk(ByteBufAllocator allocator) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Streams a snapshot to a learner, one chunk whenever the socket is writable. The format is that of
  * a snapshot file without its header and checksums, followed by a signature. Owned by the
- * connection's event loop; the image is immutable.
+ * connection's event loop, which can safely read the data tree because the tree is immutable.
  */
 final class LearnerSnapshotStreamer implements ChunkedInput<ByteBuf> {
   private static final int CHUNK_BYTES = 1 << 16;

@@ -58,8 +58,8 @@ final class QuorumAndElectionPortListeners {
    * @throws IOException if a port cannot be bound
    */
   void open(ServerLine localServer, int retries) throws IOException {
-    // Bind the election port first. This server's host name may not resolve yet, and only the
-    // election port's bind is retried until it does.
+    // Bind the election port first, because its bind is the only one that is retried. The retries
+    // wait for this server's host name to become resolvable.
     election.open(listenAddresses(localServer, Address::electionPort), retries);
     quorum.listenAt(listenAddresses(localServer, Address::quorumPort));
     quorum.listenForObserversAt(observerMasterAddresses(localServer));
@@ -81,10 +81,10 @@ final class QuorumAndElectionPortListeners {
   }
 
   /**
-   * Rebinds the ports to a new server line.
+   * Rebinds this server's ports to the addresses in a new {@code server.N} line.
    *
-   * @param lane the calling lane, which retries failed binds until they succeed or the line changes
-   *     again
+   * @param lane the calling lane; failed binds are retried on it until they succeed or the {@code
+   *     server.N} line changes again
    */
   void moveTo(ServerLine localServer, Lane lane) {
     latestServerLine = localServer;

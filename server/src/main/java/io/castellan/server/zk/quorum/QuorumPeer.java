@@ -95,7 +95,7 @@ public final class QuorumPeer
   }
 
   /**
-   * Rebinds the ports after a reconfig has changed this server's line.
+   * Rebinds this server's ports after a reconfig has changed its {@code server.N} line.
    *
    * @param lane the calling lane, which may block on DNS lookups and binds
    */
@@ -269,8 +269,8 @@ public final class QuorumPeer
   @Override
   public void close() {
     if (!lane.isTerminated()) {
-      // isTerminated() is also true for a lane that never started, so this does not wait on such a
-      // lane.
+      // A lane that never started counts as terminated, so the wait below happens only for a
+      // running lane.
       CompletableFuture<Boolean> stopped = new CompletableFuture<>();
       lane.execute(
           () -> {

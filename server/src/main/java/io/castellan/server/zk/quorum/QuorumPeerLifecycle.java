@@ -252,8 +252,9 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
 
   /**
    * Handles a digest mismatch, which means that this server's history diverged from the leader's at
-   * or before {@code zxid}. It requests a full sync only once. A repeated mismatch points to a
-   * difference in how the digests are computed (ZOOKEEPER-3915) and is only counted.
+   * or before {@code zxid}. Only the first mismatch requests a full sync. A repeated mismatch
+   * suggests that the two servers compute digests differently (ZOOKEEPER-3915), so it is only
+   * counted.
    */
   void onDigestMismatch(long zxid) {
     if (digestMismatchSeen) {

@@ -72,7 +72,8 @@ final class QuorumPortTransport implements AutoCloseable {
   }
 
   /**
-   * Binds the quorum port to exactly these addresses. Called by a single thread that may block.
+   * Binds the quorum port to exactly these addresses. This call may block, and must always be made
+   * from the same thread.
    *
    * @throws IOException if an address cannot be bound
    */

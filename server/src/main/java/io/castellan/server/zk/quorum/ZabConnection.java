@@ -33,8 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Zab connection between a learner and a leader. Its event loop owns reading. Outgoing data
- * accumulates on the ensemble lane, which flushes it after draining its queue.
+ * A Zab connection between a learner and a leader. Incoming data is read on the connection's event
+ * loop. Outgoing data is buffered on the ensemble lane and flushed once that lane has run its
+ * queued tasks.
  */
 final class ZabConnection extends ByteToMessageDecoder {
   private static final Logger log = LoggerFactory.getLogger(ZabConnection.class);
@@ -384,8 +385,8 @@ final class ZabConnection extends ByteToMessageDecoder {
   }
 
   /**
-   * Queues a marker that follows the last packet of the learner's sync. Called on the ensemble lane
-   * once NEWLEADER has been sent.
+   * Adds an internal end-of-sync marker to the outgoing queue, after the last packet of the
+   * learner's sync. Called on the ensemble lane once NEWLEADER has been sent.
    */
   void onNewLeaderSent() {
     add(END_OF_SYNC);
@@ -428,8 +429,8 @@ final class ZabConnection extends ByteToMessageDecoder {
 
   /**
    * Writes packets that follow NEWLEADER, and closes the connection if too many bytes queue up
-   * during a long sync. These writes do not count as sync progress, because writing a small ping
-   * still succeeds long after the learner has hung.
+   * during a long sync. These writes do not count as sync progress: socket buffers keep accepting
+   * small pings long after the learner has hung.
    */
   private void writeAfterNewLeader(ByteBuf packets) {
     int bytes = packets.readableBytes();

@@ -39,7 +39,10 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   private final LearnerToLeaderConnector connector;
   private final Map<Long, ZabConnection> learners = new LinkedHashMap<>();
 
-  /** The first packet of each learner that is waiting for the local election to finish. */
+  /**
+   * The FOLLOWERINFO or OBSERVERINFO packets of learners that connected early. They are held until
+   * this server's election finishes.
+   */
   private final Map<Long, ZabMessage> heldLearnerInfo = new LinkedHashMap<>();
 
   private final List<ZabConnection> connectionsToFlush = new ArrayList<>();
@@ -265,8 +268,8 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
 
   void closeAll() {
     connector.cancel();
-    // Proposals that were delayed for batching are in this server's log, so send them to the
-    // learners before disconnecting.
+    // Send the proposals that were delayed for batching before disconnecting the learners. This
+    // server has already logged those proposals.
     flush(true);
     acceptsObservers = false;
     List.copyOf(learners.keySet()).forEach(this::close);
@@ -277,7 +280,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
     }
   }
 
-  // Callbacks from the event loops.
+  // The following methods are callbacks from the connections' event loops.
 
   @Override
   public void onMessages(ZabConnection connection, List<ZabMessage> messages) {

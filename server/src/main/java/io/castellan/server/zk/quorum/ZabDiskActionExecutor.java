@@ -30,7 +30,7 @@ public final class ZabDiskActionExecutor {
   private boolean needsFullSync;
 
   /**
-   * Creates the manager and reads the epoch files.
+   * Creates the executor and reads the epoch files.
    *
    * @param snapshotLane writes snapshots
    * @param store the data directories, not yet in use by any other thread
@@ -118,15 +118,14 @@ public final class ZabDiskActionExecutor {
   }
 
   /**
-   * Does nothing. It is the completion step of a disk task whose only purpose is to wait for an
-   * fsync.
+   * Does nothing. Used as the completion callback when the caller only needs to wait for an fsync.
    */
   private static void noOp() {}
 
   /**
-   * Waits for any snapshot in progress to finish, then runs a task that replaces data files.
-   * Otherwise that snapshot could be written to disk after the state it contains had been
-   * discarded.
+   * Waits for any snapshot in progress to finish, then runs a task that truncates or replaces the
+   * data files. Without the wait, a snapshot of the discarded state could reach the disk after the
+   * task has run.
    */
   private void afterSnapshots(Supplier<Runnable> diskTask, Runnable next) {
     Lane lane = pipeline.lane();

@@ -7,21 +7,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes connections that a client abandoned without closing them, for example after a firewall or
- * network failure, while its session lives on at another server. Session expiry never closes such a
- * connection, so it would keep its watches and count toward {@code maxClientCnxns} forever. Owned
+ * Closes abandoned client connections. After a firewall or network failure, a client may continue
+ * its session on another server without closing its old connection. The session never expires, so
+ * the old connection would keep its watches and count toward {@code maxClientCnxns} forever. Owned
  * by the ensemble lane.
  *
- * <p>Idle time is measured in checks, one per tick, so that a pause of the whole process does not
- * make clients look idle.
+ * <p>A check runs once per tick, and idle time is counted in checks rather than by the clock. A
+ * pause of the whole process therefore does not make clients look idle.
  */
 public final class IdleConnectionReaper {
   private static final Logger log = LoggerFactory.getLogger(IdleConnectionReaper.class);
 
   /**
-   * How many ticks to wait after the session timeout before closing an idle connection. The wait
-   * gives the session time to expire, which closes the connection anyway. A session survives only
-   * if its client has moved to another server.
+   * How many ticks to wait after the session timeout before closing an idle connection. Normally
+   * the session expires during this wait, which closes the connection anyway. The connection
+   * remains open only if the client has kept its session alive through another server.
    */
   private static final int GRACE_TICKS = 2;
 

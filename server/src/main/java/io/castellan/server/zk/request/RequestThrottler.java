@@ -34,7 +34,7 @@ final class RequestThrottler {
     this.metrics = metrics;
   }
 
-  /** Dispatches the request, or queues it if the limit has been reached. */
+  /** Dispatches the request, or queues it if the limit on in-flight requests has been reached. */
   void onRequest(ZkServerConnectionState client, ZkClientRequest request, long nowNanos) {
     if (config.maxUnderWay() <= 0) {
       client.dispatch(request);
@@ -47,7 +47,7 @@ final class RequestThrottler {
     dispatchQueued(nowNanos);
   }
 
-  /** Counts a request that bypasses the queue as in flight. */
+  /** Increments the in-flight count for a request that bypasses the throttle's queue. */
   void onUnthrottledRequest() {
     inFlight++;
   }
@@ -61,8 +61,9 @@ final class RequestThrottler {
   }
 
   /**
-   * Dispatches queued requests up to the limit. Guards against re-entry, because a read completes
-   * during dispatch and calls {@link #onFinished}.
+   * Dispatches queued requests until the limit on in-flight requests is reached. A dispatched read
+   * completes at once and calls this method again through {@link #onFinished}; that nested call
+   * does nothing.
    */
   private void dispatchQueued(long nowNanos) {
     if (dispatching) {

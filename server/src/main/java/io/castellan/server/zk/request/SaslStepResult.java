@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SaslStepResult(
     byte @Nullable [] token, KeeperError error, List<Id> authenticatedIds) {
-  /** Returns a result that continues or successfully completes the exchange. */
+  /** Returns a result that continues the SASL exchange or completes it successfully. */
   public static SaslStepResult challenge(byte @Nullable [] token, List<Id> authenticatedIds) {
     return new SaslStepResult(token, KeeperError.OK, authenticatedIds);
   }

@@ -49,7 +49,7 @@ public final class ZkConnectionStats {
     latency.add(latencyMs);
   }
 
-  /** Resets everything except the time at which the connection was established. */
+  /** Resets all statistics of the connection, but keeps the time at which it was established. */
   public void reset() {
     received = 0;
     sent = 0;

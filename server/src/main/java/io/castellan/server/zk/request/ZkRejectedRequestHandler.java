@@ -5,8 +5,8 @@ import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 
 /**
- * Responds with an error to a request that cannot be executed. The response is ordered like any
- * other, so it carries the correct zxid.
+ * Responds with an error to a request that cannot be executed. The error response is sent in
+ * request order, so its header carries the same zxid that a normal response would.
  */
 public enum ZkRejectedRequestHandler implements ZkReadRequestHandler<NoBody> {
   /** The request body could not be decoded. */

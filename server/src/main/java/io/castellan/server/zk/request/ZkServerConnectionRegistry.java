@@ -191,7 +191,8 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionClose
   }
 
   /**
-   * Sets the listener and immediately notifies it of every connection that already has a session.
+   * Sets the listener that is called when a connection creates or resumes a session. The listener
+   * is called at once for every connection that already has a session.
    */
   public void setAttachListener(ZkSessionConnectionListener listener) {
     attachListener = listener;

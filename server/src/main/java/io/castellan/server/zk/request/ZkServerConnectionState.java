@@ -256,9 +256,9 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   void dispatch(ZkClientRequest request) {
     TrackedZkSession currentSession = session;
     if (request.op() == OpCode.AUTH) {
-      // Process the auth request immediately, although its response waits for those of earlier
-      // requests. Later writes on this connection are prepared without waiting, and their ACL
-      // checks need the new auth ids.
+      // Process the auth request immediately, without waiting for earlier requests; only its
+      // response is kept in order. Later writes on this connection do not wait either, and their
+      // ACL checks need the new auth ids.
       ZkResponseBody result = invokeHandler(request);
       if (aborted) {
         request.reply().skip();
@@ -305,8 +305,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   }
 
   /**
-   * Responds to a request that {@link ZkWriteForwardingPolicy} handles without involving the
-   * leader.
+   * Responds to a request that this server completes without forwarding it to the leader, as
+   * decided by {@link ZkWriteForwardingPolicy}.
    */
   private void processLocally(ZkClientRequest request, TrackedZkSession currentSession) {
     reply(request, clients.forwardingPolicy().responseFor(request));
@@ -340,7 +340,10 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     ensemble.propose(write, new WriteCompletion(request, authIds));
   }
 
-  /** The callback that is notified when a proposed write has been applied or lost. */
+  /**
+   * Completes a client's write request when its transaction has been applied, or when its outcome
+   * is unknown because the leader was lost.
+   */
   private final class WriteCompletion implements ZkWriteCallback {
     private final ZkClientRequest request;
     private final List<Id> authIds;
@@ -433,9 +436,9 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
 
   /**
    * Handles SESSION_MOVED by closing the connection without a response, as Apache ZooKeeper does
-   * (ZOOKEEPER-710). The client may still be using this connection: another server that was hung
-   * may have moved the session by processing the client's old connect request late. Closing makes
-   * the client reconnect, which moves the session back.
+   * (ZOOKEEPER-710). The client may still be using this connection. That happens when another
+   * server recovers from a hang, processes the client's old connect request, and so becomes the
+   * session's owner. Closing makes the client reconnect, which corrects the ownership.
    */
   private void onSessionMoved(ZkClientRequest request) {
     log.info(
@@ -483,8 +486,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     try {
       return ((ZkReadRequestHandler<Object>) request.handler()).handle(request.body(), this);
     } catch (RuntimeException e) {
-      // A read does not change the data tree, so an exception in its handler needs to fail only
-      // this request.
+      // Fail only this request and keep the server running. That is safe, because a read handler
+      // does not change the data tree.
       log.error(
           "Failed to process a request; the client gets a marshalling error op={} session=0x{}"
               + " client={}",
@@ -530,7 +533,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     } else {
       request.reply().send(response);
     }
-    // Call finish() last, because it may start the next request that is waiting in the throttle.
+    // Call finish() only after sending the response, because finish() may start the next request
+    // that is waiting in the request throttle.
     finish(request);
   }
 
@@ -577,8 +581,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
         }
       }
       pending.removeIf(PendingEntry.QueuedRead.class::isInstance);
-      // Marking the discarded reads as finished frees capacity in the request throttle, which may
-      // start other waiting requests.
+      // Report each discarded read to the request throttle as finished. The throttle may then start
+      // requests that were waiting.
       reads.forEach(read -> finish(read.request));
     }
   }

@@ -12,7 +12,7 @@ import io.castellan.zk.protocol.txn.MultiTxn;
 import io.castellan.zk.protocol.txn.Txn;
 import java.util.List;
 
-/** Counts the writes rejected by a hard quota, per namespace. */
+/** Counts the writes rejected by a hard quota, per namespace (top-level znode). */
 final class ZnodeQuotaViolationCounter {
   private ZnodeQuotaViolationCounter() {}
 

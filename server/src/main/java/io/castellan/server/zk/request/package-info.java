@@ -7,11 +7,11 @@
  * event loop, so the lane neither copies nor encodes data.
  *
  * <p>A connection's responses are sent in request order. A read waits until all earlier writes of
- * its connection have been applied. A write does not wait and is prepared immediately, but earlier
- * reads cannot see its effect, because they run as soon as the write before them is applied.
+ * its connection have been applied. A write does not wait and is prepared immediately. A read still
+ * never sees a later write, because each read runs as soon as the preceding write is applied.
  *
- * <p>Pings deliberately wait in the same order. A ping response that overtook a write would show
- * the client a zxid before the response that belongs to it.
+ * <p>A ping deliberately waits like a read. If its response overtook the response to a write, the
+ * client could see that write's zxid before the write's result.
  */
 @NullMarked
 package io.castellan.server.zk.request;

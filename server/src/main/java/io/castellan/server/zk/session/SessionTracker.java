@@ -185,7 +185,7 @@ public final class SessionTracker {
     return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.firstKey();
   }
 
-  /** Returns the interval to which deadlines are rounded up. */
+  /** Returns the tick length. Session expiry deadlines are rounded up to a multiple of it. */
   public int tickMs() {
     return tickMs;
   }

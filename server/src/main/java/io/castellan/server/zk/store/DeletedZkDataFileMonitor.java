@@ -8,10 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects when a snapshot or transaction log that is needed for a restart is deleted while the
- * server runs, and requests a new snapshot of the in-memory tree to replace it. Writes to a deleted
- * log still succeed, so the loss would otherwise go unnoticed until the next start. Owned by the
- * txnlog lane.
+ * Detects the deletion of a snapshot or transaction log that a restart would need. It then requests
+ * a new snapshot of the in-memory tree to replace the file. Writes to a deleted log still succeed,
+ * so the loss would otherwise go unnoticed until the next start. Owned by the txnlog lane.
  */
 public final class DeletedZkDataFileMonitor {
   private static final Logger log = LoggerFactory.getLogger(DeletedZkDataFileMonitor.class);
@@ -36,7 +35,10 @@ public final class DeletedZkDataFileMonitor {
     this.requestSnapshot = requestSnapshot;
   }
 
-  /** Starts the periodic check. Called on the txnlog lane. */
+  /**
+   * Starts checking periodically for deleted snapshots and transaction logs. Called on the txnlog
+   * lane.
+   */
   public void start() {
     txnLogLane.schedule(
         INTERVAL_MS,

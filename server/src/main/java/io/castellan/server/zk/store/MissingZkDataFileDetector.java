@@ -94,10 +94,11 @@ final class MissingZkDataFileDetector {
 
   /**
    * Persists the highest zxid of the transaction logs that were lost, so that the gap is still
-   * known after a restart. Without this record, a DIFF sync could silently skip transactions lost
-   * at the end of an epoch, because their absence does not show in the zxid sequence. Call this
-   * before writing the snapshot that replaces the lost logs. Not synchronized, because the txnlog
-   * lane must not wait for this fsync.
+   * known after a restart. A gap at the end of an epoch cannot be detected from the remaining
+   * zxids, so a DIFF sync could otherwise skip the lost transactions silently.
+   *
+   * <p>Call this before writing the snapshot that replaces the lost logs. The method is not
+   * synchronized, so that its fsync does not block the txnlog lane.
    */
   void storeGap(ZkDataDirLayout layout) {
     long zxid = lostThroughZxid();

@@ -31,9 +31,9 @@ final class PreallocatedTxnLog {
   private final Executor executor;
 
   /**
-   * The size of the preallocated file once it is completely zero-filled, or 0 until then. The
-   * executor owns the file while {@link #requested} is true and this field is 0; the txnlog lane
-   * owns it otherwise.
+   * The size of the preallocated file once it is completely zero-filled, or 0 until then. While
+   * {@link #requested} is true and this field is 0, only the background executor may use the file.
+   * At all other times only the txnlog lane may use it.
    */
   private volatile long zeroedBytes;
 

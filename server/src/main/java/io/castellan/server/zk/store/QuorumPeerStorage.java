@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The storage operations that only a quorum peer needs: epoch files, TRUNC and SNAP. Owned by the
- * txnlog lane. The history may be changed only while no log is open and no snapshot is being
- * written.
+ * txnlog lane. TRUNC and SNAP may be applied only while no transaction log is open and no snapshot
+ * is being written.
  */
 public final class QuorumPeerStorage {
   private final ZkDataDirLayout layout;

@@ -45,7 +45,8 @@ public interface SnapshotAndTxnVisitor {
 
   /**
    * Receives the last processed zxid, which ZooKeeper 3.9 and later write at the end of a snapshot.
-   * This zxid also covers the transactions that started while the snapshot was being written.
+   * It can be higher than the zxid in the file name, because transactions continue while a snapshot
+   * is written.
    */
   default void loadLastZxid(long zxid) {}
 

@@ -9,15 +9,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Writes a large file without stalling the transaction log's fsyncs on the same disk. It writes in
- * small steps, fsyncs each one, and then pauses for as long as the step took. Not thread-safe.
+ * Writes a large file without stalling the transaction log's fsyncs on the same disk. It writes
+ * small chunks, fsyncs each one, and then pauses for as long as that chunk took. Not thread-safe.
  *
- * <p>A single fsync at the end would flush the whole file at once and block the log's fsyncs for
- * that long. With steps they wait for at most one step, and the pauses leave half of the CPU to
- * request handling.
+ * <p>A single fsync at the end would flush the whole file at once and block the log's fsyncs
+ * meanwhile. With chunks, a log fsync waits for at most one chunk. The pauses also leave half of
+ * the CPU to request handling.
  *
  * <p>While no caller is waiting for the file, the rate is also limited to about 20 MB per second,
- * so that it does not use up the device's throughput.
+ * so that the write does not use up the device's throughput.
  */
 final class ThrottledFileOutput extends OutputStream {
   private static final int STEP_BYTES = 1 << 19;
@@ -29,8 +29,9 @@ final class ThrottledFileOutput extends OutputStream {
   private static final long MIN_BACKGROUND_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   /**
-   * The maximum pause after writing a chunk. If the write takes longer than this, the disk is so
-   * busy that a longer pause would not help.
+   * The upper bound on the pause that follows each chunk write. The pause normally lasts as long as
+   * the write did. A write that exceeds this bound means that the disk is so busy that a longer
+   * pause would not help.
    */
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

@@ -50,7 +50,7 @@ public final class TxnLog implements ZkTxnLogWriter {
    */
   private static final int ZEROED_BYTES = 1 << 18;
 
-  /** The typical size of a log with the default config and small nodes. */
+  /** The typical size of a transaction log file, given the default config and small znodes. */
   private static final int TYPICAL_FILE_BYTES = 1 << 24;
 
   private final ZkDataDirLayout layout;
@@ -69,16 +69,16 @@ public final class TxnLog implements ZkTxnLogWriter {
   private long zeroedUntil;
 
   /**
-   * The end position of the last log entry at the time of the previous check for truncation by
-   * another process. Until the first check, it is the position after the first write to the file.
+   * The file position at which the entries ended when the log was last checked for truncation by
+   * another process. Before the first check, it is the end of the first write to the file.
    */
   private long checkedPosition;
 
   private boolean truncated;
 
   /**
-   * The page of the log file on which the first entry written since the last fsync starts, or -1 if
-   * there is no such entry.
+   * The index of the 4 KiB file page in which the first entry that is not yet fsynced starts, or -1
+   * if all entries are fsynced.
    */
   private long batchPage = -1;
 
@@ -295,8 +295,9 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Renames a log file that another process truncated, so that the server treats it as deleted. The
-   * file now contains a hole of zeros, which would make recovery fail.
+   * Renames a transaction log file that another process truncated, so that the server treats it as
+   * deleted. Appends after the truncation leave a run of zeros in the file, which would make
+   * recovery fail.
    */
   private static void quarantine(Path path) {
     if (Files.exists(path)) {

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Supplies DIFF syncs from the transaction logs on disk when the in-memory committed log no longer
- * has the transactions. The logs may be written concurrently. Owned by the lane that reads for
- * learners.
+ * Reads transactions for a DIFF sync from the transaction logs on disk, when the in-memory
+ * committed log no longer has them. The logs may be written concurrently. Owned by the lane that
+ * reads transaction logs for learner syncs.
  */
 public final class TxnLogDiffSyncSource {
   private static final Logger log = LoggerFactory.getLogger(TxnLogDiffSyncSource.class);
@@ -31,13 +31,13 @@ public final class TxnLogDiffSyncSource {
   private long unreadableBeforeZxid;
 
   /**
-   * Creates the source.
+   * Creates a source of logged transactions for DIFF syncs.
    *
-   * @param sizeFactor the log size, as a fraction of the newest snapshot, above which a SNAP sync
-   *     is preferred; 0 for no limit, negative to never use the logs ({@code
+   * @param sizeFactor the log size, as a fraction of the newest snapshot's size, above which a SNAP
+   *     sync is preferred; 0 for no limit, negative to never use the logs ({@code
    *     zookeeper.snapshotSizeFactor})
-   * @param lostThroughZxid supplies the last zxid of any log that was deleted while the server was
-   *     running
+   * @param lostThroughZxid supplies the highest zxid that was lost because a log file was deleted
+   *     while the server was running
    */
   TxnLogDiffSyncSource(
       ZkDataDirLayout layout, int maxLengthBytes, double sizeFactor, LongSupplier lostThroughZxid) {
@@ -50,8 +50,8 @@ public final class TxnLogDiffSyncSource {
   /**
    * Returns whether a learner whose last zxid is {@code zxid} can be synced from the transaction
    * logs. The logs must contain that zxid, and the part to send must be within the size limit for a
-   * DIFF sync. A zxid with counter 0 is never logged, so it qualifies if the logs have transactions
-   * both before and after it.
+   * DIFF sync. A zxid with counter 0 is never logged. Such a zxid counts as contained if the logs
+   * have both an earlier and a later transaction.
    */
   public boolean canSyncFrom(long zxid) {
     if (sizeFactor < 0 || zxid < unreadableBeforeZxid || zxid < lostThroughZxid.getAsLong()) {

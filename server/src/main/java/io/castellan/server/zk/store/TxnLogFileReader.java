@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TxnLogFileReader implements AutoCloseable {
   /**
-   * The number of consecutive zero bytes after the last entry that are checked before the rest of
+   * How many bytes after the last entry are checked for zeros. If they are all zero, the rest of
    * the log file is assumed to be preallocated space. Scanning to the end of the file would slow
    * every startup.
    */
@@ -226,8 +226,8 @@ public final class TxnLogFileReader implements AutoCloseable {
 
   /**
    * Throws if a valid log entry follows the damaged one, because the log is then corrupt rather
-   * than cut short by a crash. The exception is damage within the last writes to the newest log,
-   * whose fsync never completed; that does not throw.
+   * than cut short by a crash. It does not throw if the damage is a torn write, that is, within the
+   * last writes to the newest log, whose fsync never completed.
    */
   private void failIfValidEntryFollows(long from) {
     long at = scanner.find(from, lastZxid);

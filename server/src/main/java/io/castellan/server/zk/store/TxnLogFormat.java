@@ -35,7 +35,10 @@ public final class TxnLogFormat {
    */
   static final int PAGE_BYTES = 4096;
 
-  /** An upper bound on the size of any entry or fsync batch. */
+  /**
+   * An assumed upper bound on the size of one transaction log entry, and on the bytes that one
+   * fsync covers.
+   */
   static final int MAX_FSYNC_BYTES = 4 << 20;
 
   /** The smallest unit that a disk writes atomically. */
@@ -54,8 +57,8 @@ public final class TxnLogFormat {
   static final int MARKER_BYTES = 3;
 
   /**
-   * The largest entry index that fits in the two-byte field of the marker for detecting torn
-   * writes. The index counts the log entries appended since the previous fsync.
+   * The largest entry index that the torn-write marker can store in its two-byte field. A log
+   * entry's index is the number of entries appended before it since the previous fsync.
    */
   static final int MAX_BATCH_INDEX = 0xffff;
 

@@ -99,8 +99,9 @@ final class TxnLogReplayer {
 
   /**
    * Fsyncs a transaction log file after it was replayed. The previous process may have been killed
-   * before its last fsync, and a power loss must not drop old transactions on which new ones
-   * depend. A torn tail is truncated so that older Apache ZooKeeper releases can read the file.
+   * before its last fsync. Without this fsync, a power loss could drop replayed transactions on
+   * which new ones depend. A torn tail is truncated so that older Apache ZooKeeper releases can
+   * read the file.
    *
    * <p>The end of the newest file is also rewritten, in case the previous process stopped because
    * its last fsync failed. After such a failure, Linux marks the pages clean and serves them from

@@ -6,22 +6,23 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Distinguishes a batch that a power loss tore before its fsync returned, and that was therefore
- * never acknowledged, from corruption of fsynced entries. Not thread-safe.
+ * Decides whether damage in a transaction log is a torn write or corruption. A torn write is a
+ * batch of entries whose fsync was interrupted by a power loss, so it was never acknowledged.
+ * Corruption is damage to fsynced entries. Not thread-safe.
  *
  * <p>The pages of one fsync reach the disk in any order. Lost pages read as zeros, because a log is
- * written only once, and valid entries may follow them. The damage counts as a torn batch if all of
- * these hold:
+ * never overwritten with different entries. Valid entries may follow the lost pages. The damage
+ * counts as a torn write if all of these hold:
  *
  * <ul>
  *   <li>The file is the newest log, because rolling fsyncs the previous one.
- *   <li>At least one sector of the damaged range is zeroed rather than merely wrong.
+ *   <li>At least one sector of the damaged range consists of zeros.
  *   <li>Every valid entry after the damage has the {@link TxnLogFormat#LATER_PAGE_MARKER} marker,
- *       and its batch started at or before the first missing transaction.
+ *       which shows that the entry's batch started at or before the first missing transaction.
  * </ul>
  *
- * <p>A disk that loses part of the last batch after confirming the fsync cannot be detected, just
- * as with a loss at the very end of a log.
+ * <p>If a disk loses part of the last batch after confirming the fsync, that loss is mistaken for a
+ * torn write. The same is true of a loss at the very end of a log.
  */
 final class TxnLogTornWriteDetector {
   private final SlidingFileReadBuffer file;
@@ -84,8 +85,9 @@ final class TxnLogTornWriteDetector {
    */
   private boolean hasZeroedSector(long from, long until) {
     long end = from - from % TxnLogFormat.SECTOR_BYTES + TxnLogFormat.SECTOR_BYTES;
-    // Require at least eight zero bytes. They prove that the entry was zeroed, because a valid
-    // entry starts with an 8-byte checksum field that is never 0.
+    // Count zeros at the start of the range only if there are at least eight of them. A valid entry
+    // starts with an 8-byte checksum field that is never 0, so eight zeros prove that data is
+    // missing.
     if (end - from >= Long.BYTES && end <= until && scanner.firstNonZero(from, end) < 0) {
       return true;
     }
@@ -103,9 +105,9 @@ final class TxnLogTornWriteDetector {
   }
 
   /**
-   * Returns whether the log entry was part of an fsync whose first transaction is at or before
-   * {@code zxid}. This is read from the entry's torn-write marker, so the result is false if the
-   * entry has no marker.
+   * Returns whether the log entry belongs to a batch that started at or before {@code zxid}. A
+   * batch is the group of entries that one fsync covers. The batch's start is derived from the
+   * entry's torn-write marker, so the result is false if the entry has no marker.
    */
   private boolean isInBatchOf(long zxid, long entryPosition, int length) {
     ByteBuf txnBytes = file.slice(entryPosition + TxnLogFormat.PREFIX_BYTES, length);
@@ -116,9 +118,8 @@ final class TxnLogTornWriteDetector {
     try {
       LoggedTxn.read(reader);
     } catch (JuteException e) {
-      // The entry cannot be decoded, perhaps because a newer release wrote it. Without decoding,
-      // there is no way to tell whether its last field is followed by the marker that helps detect
-      // torn writes.
+      // The entry cannot be decoded, perhaps because a newer release wrote it. The end of its
+      // transaction is then unknown, so assume that no torn-write marker follows it.
       return false;
     }
     int mark = length - TxnLogFormat.MARKER_BYTES;

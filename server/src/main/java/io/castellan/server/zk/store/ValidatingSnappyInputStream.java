@@ -8,9 +8,10 @@ import java.util.Objects;
 import org.xerial.snappy.Snappy;
 
 /**
- * Reads the stream format of snappy-java, and checks each length before it allocates. The library's
- * own stream trusts them, so one flipped bit makes it throw an {@link Error} or allocate gigabytes,
- * and recovery would not fall back to an older snapshot.
+ * Reads the stream format of snappy-java, and validates each block length before allocating a
+ * buffer. The library's own stream does not validate lengths, so one flipped bit can make it throw
+ * an {@link Error} or allocate gigabytes. Recovery would then fail instead of falling back to an
+ * older snapshot.
  */
 final class ValidatingSnappyInputStream extends InputStream {
   /**

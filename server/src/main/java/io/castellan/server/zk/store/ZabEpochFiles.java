@@ -66,14 +66,14 @@ public final class ZabEpochFiles {
 
   /**
    * Reads acceptedEpoch and currentEpoch. A missing, empty or zeroed epoch file is rebuilt from the
-   * transaction log and the other epoch files. A ZooKeeper 3.4 or standalone server may have left
-   * no epoch files, and a crash may have occurred after logging the leader's transactions but
-   * before writing currentEpoch.
+   * transaction log and the other epoch files. For example, a ZooKeeper 3.4 or standalone server
+   * may have left no epoch files. This method also recovers from a crash between logging the
+   * leader's transactions and writing currentEpoch.
    *
    * @param lastZxid the last zxid in the log; -1 if the data is lost, in which case nothing is
    *     written
-   * @throws StorageException if the files contradict the log or each other, because the server
-   *     could then win an election with a history from an epoch that it never accepted
+   * @throws StorageException if the files contradict the log or each other. Starting anyway could
+   *     let the server win an election with a history from an epoch that it never accepted
    */
   public Epochs recover(long lastZxid) {
     long logEpoch = lastZxid < 0 ? 0 : lastZxid >> EPOCH_SHIFT;
@@ -120,8 +120,8 @@ public final class ZabEpochFiles {
 
   /**
    * Returns the currentEpoch to use when the last logged transaction has a later epoch than the
-   * currentEpoch file. That state is accepted only if there is evidence that a crash interrupted an
-   * update of the file.
+   * currentEpoch file. Throws unless there is evidence that a crash interrupted an update of that
+   * file.
    */
   private long recoverInterruptedEpoch(long logEpoch, long currentEpoch, long acceptedEpoch) {
     if (Files.exists(updating)) {
@@ -137,7 +137,8 @@ public final class ZabEpochFiles {
     }
     long interrupted = interruptedCurrentEpoch().orElse(-1);
     if (interrupted >= logEpoch) {
-      // a crash left the new currentEpoch in the temporary file (ZOOKEEPER-2307)
+      // The server crashed before renaming the temporary currentEpoch file, so use the epoch in
+      // that file (ZOOKEEPER-2307).
       return interrupted;
     }
     throw StorageException.corrupt(

@@ -121,9 +121,9 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
   }
 
   /**
-   * Deletes the unfinished snapshots left by a crash. The {@link PreallocatedTxnLog} file is kept,
-   * although its name has the same prefix. This cleanup also runs after a TRUNC, when the running
-   * server still needs that file.
+   * Deletes the unfinished snapshots left by a crash. The {@link PreallocatedTxnLog} file has the
+   * same name prefix but is kept, because this method also runs after a TRUNC, while that file is
+   * in use.
    */
   void deleteUnfinished() {
     try (DirectoryStream<Path> files =

@@ -160,8 +160,8 @@ public final class ZkDataRecovery {
   }
 
   /**
-   * Returns whether the transaction logs reach at least the given zxid, which is the zxid of a
-   * snapshot that could not be read.
+   * Returns whether the last logged transaction is at or after {@code zxid}. The caller passes the
+   * zxid of an unreadable snapshot, to learn whether the logs can make up for it.
    */
   private boolean logsReach(long zxid) {
     long lastZxid = 0;

@@ -99,8 +99,8 @@ public final class ZkDynamicConfigFileWriter {
       log.error(
           "The ZooKeeper config on disk is invalid and must be fixed before the next restart: {}",
           e.getMessage());
-      // Do not write the fallback file to dataDir. The operator must fix the config before a
-      // restart, and that config then determines the membership.
+      // Do not save a copy of the new config in dataDir. The operator must fix the invalid config
+      // file before a restart, and the fixed file then determines the membership.
       return false;
     }
     if (!found.contains(membership)) {

@@ -35,8 +35,9 @@ public final class ZkSnapshotFileWriter {
   private final Adler32 adler = new Adler32();
 
   /**
-   * The write buffer. It is direct, like the transaction log's buffer, so that the JIT compiler
-   * sees only one buffer class in the serialization code that both use.
+   * The write buffer. It is a direct buffer because the transaction log's buffer is one too. The
+   * serialization code that they share then sees a single buffer class, which helps the JIT
+   * compiler.
    */
   private final ByteBuf pending = Unpooled.directBuffer(2 * FLUSH_BYTES);
 

@@ -18,8 +18,8 @@ final class ZkSnapshotJuteDecoder {
   private static final int BUFFER_BYTES = 1 << 16;
 
   /**
-   * The largest buffer that is allocated up front for a length read from the snapshot, which may be
-   * corrupt. For a greater length, the buffer grows as the data is read.
+   * The largest buffer that is allocated before its data has been read. A length field in the
+   * snapshot may be corrupt, so the buffer for a longer value grows only as the data is read.
    */
   private static final int MAX_UPFRONT_ALLOCATION_BYTES = 1 << 20;
 

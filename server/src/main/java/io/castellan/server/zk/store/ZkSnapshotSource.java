@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * snapshot.
  */
 public interface ZkSnapshotSource {
-  /** Returns the last transaction that has been applied. */
+  /** Returns the zxid of the last applied transaction. */
   long zxid();
 
   /** Returns the open sessions and their timeouts in milliseconds. */

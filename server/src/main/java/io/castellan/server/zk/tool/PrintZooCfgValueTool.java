@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Prints one value from a zoo.cfg for the shell scripts, which can parse only simple files
- * themselves.
+ * Prints the value of one zoo.cfg key. The shell scripts call this tool because they cannot parse
+ * the full zoo.cfg syntax themselves.
  */
 public final class PrintZooCfgValueTool {
   private static final int EXIT_CONFIG = 2;

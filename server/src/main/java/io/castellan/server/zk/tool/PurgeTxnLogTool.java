@@ -73,7 +73,10 @@ public final class PurgeTxnLogTool {
     }
   }
 
-  /** Returns whether the directory exists and is not empty. An unused one has nothing to purge. */
+  /**
+   * Returns whether the {@code version-2} directory exists and contains any file. If not, there is
+   * nothing to purge.
+   */
   private static boolean hasFiles(Path version2) throws IOException {
     if (!Files.isDirectory(version2)) {
       return false;

@@ -80,11 +80,11 @@ final class RawTxnLogReader implements AutoCloseable {
   }
 
   /**
-   * Returns the next entry, or null at the end of the file, at preallocated space or at a partially
-   * written entry.
+   * Returns the next log entry. Returns null on reaching the end of the file, preallocated space or
+   * a partially written entry.
    *
    * @throws ZkToolException if an entry lacks its end byte, or if a valid entry follows the
-   *     apparent end and would be silently missing from a copy
+   *     apparent end of the log; a copy of the log would silently omit that entry
    */
   @Nullable Entry next() throws ZkToolException {
     try {

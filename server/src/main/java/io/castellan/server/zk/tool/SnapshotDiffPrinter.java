@@ -34,7 +34,7 @@ final class SnapshotDiffPrinter {
     this.depths = Math.max(left.size(), right.size());
   }
 
-  /** Compares every depth, starting at the root. */
+  /** Compares the znodes of the two snapshots at every tree depth, starting at the root. */
   void compareAll() {
     printThresholds();
     for (int depth = 0; depth < depths; depth++) {

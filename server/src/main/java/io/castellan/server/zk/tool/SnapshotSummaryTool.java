@@ -24,8 +24,8 @@ public final class SnapshotSummaryTool {
   /**
    * Runs the tool.
    *
-   * @return 0 on success, 2 for invalid arguments or a missing file, 1 if the file cannot be read
-   *     or lacks the starting node
+   * @return 0 on success, 2 for invalid arguments or a missing file, 1 if the snapshot cannot be
+   *     read or does not contain the znode given on the command line
    */
   public static int run(List<String> arguments, PrintStream out, PrintStream err) {
     if (arguments.equals(List.of("-h")) || arguments.equals(List.of("--help"))) {

@@ -10,9 +10,9 @@ final class SnapshotZnodesByDepth {
   private final long count;
 
   /**
-   * Groups the nodes.
+   * Groups a snapshot's znodes by their depth in the tree.
    *
-   * @param subtrees every node of the tree, root first
+   * @param subtrees the statistics of every znode in the tree, root first
    */
   SnapshotZnodesByDepth(List<ZnodeSubtreeStats> subtrees) {
     count = subtrees.size();
@@ -25,17 +25,23 @@ final class SnapshotZnodesByDepth {
     byDepth.forEach(layer -> layer.sort(Comparator.comparing(ZnodeSubtreeStats::path)));
   }
 
-  /** Returns the number of depth levels. */
+  /** Returns the number of levels in the snapshot's znode tree. */
   int size() {
     return byDepth.size();
   }
 
-  /** Returns the nodes at a depth, or an empty list beyond the deepest level. */
+  /**
+   * Returns the snapshot's znodes at the given tree depth, or an empty list if the tree is not that
+   * deep.
+   */
   List<ZnodeSubtreeStats> at(int depth) {
     return depth < byDepth.size() ? byDepth.get(depth) : List.of();
   }
 
-  /** Returns the summary in Apache ZooKeeper's output format. */
+  /**
+   * Returns the snapshot's znode count, total data size and znode count per depth, in Apache
+   * ZooKeeper's output format.
+   */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();

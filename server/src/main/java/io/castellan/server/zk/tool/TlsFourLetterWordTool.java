@@ -22,7 +22,7 @@ public final class TlsFourLetterWordTool {
   private TlsFourLetterWordTool() {}
 
   /**
-   * Prints the response, or a one-line error.
+   * Sends a four-letter word over TLS and prints the server's response, or a one-line error.
    *
    * @param arguments the host, the port and the four-letter word
    * @return the exit code

@@ -36,13 +36,16 @@ final class TxnLogEntryCopier implements AutoCloseable {
     }
   }
 
-  /** Flushes and fsyncs the copy. */
+  /** Writes any buffered entries to the new log file and fsyncs the file. */
   void finish() {
     write();
     file.fsync(true);
   }
 
-  /** Deletes an incomplete copy, which could be mistaken for a repaired log. */
+  /**
+   * Deletes the partly written output file, so that it is not mistaken for a repaired transaction
+   * log.
+   */
   void delete() {
     try {
       Files.deleteIfExists(file.path());

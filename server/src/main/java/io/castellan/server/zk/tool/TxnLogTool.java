@@ -99,7 +99,10 @@ public final class TxnLogTool {
     printEof(count);
   }
 
-  /** Returns the checksum to write: the correct one, unless the user declines the fix. */
+  /**
+   * Returns the checksum to write for a log entry. A bad checksum is replaced with the recomputed
+   * one, unless the user declines the fix at the prompt.
+   */
   private long checksumFor(RawTxnLogReader.Entry entry) throws ZkToolException, IOException {
     if (entry.isIntact()) {
       return entry.checksum();
@@ -137,8 +140,8 @@ public final class TxnLogTool {
   }
 
   /**
-   * Copies the transactions up to and including the zxid. Fails if the log does not contain that
-   * zxid.
+   * Copies the log's transactions, up to and including the zxid given on the command line, to a new
+   * file. Fails if the log does not contain that zxid.
    */
   private void chop() throws ZkToolException {
     try (RawTxnLogReader log = new RawTxnLogReader(options.file())) {

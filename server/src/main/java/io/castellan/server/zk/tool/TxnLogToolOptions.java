@@ -43,7 +43,7 @@ record TxnLogToolOptions(
     return parser.options();
   }
 
-  /** Returns the file's path with a suffix appended. */
+  /** Returns the path of the input transaction log with a suffix appended to its file name. */
   Path sibling(String suffix) {
     return file.resolveSibling(file.getFileName() + suffix);
   }

@@ -11,11 +11,11 @@ final class ZnodeSubtreeStats {
   private long bytes;
 
   /**
-   * Creates the totals for a node.
+   * Creates the size statistics for the subtree rooted at a znode.
    *
-   * @param path the node's path; {@code /} for the root
-   * @param depth the number of its ancestors
-   * @param bytes the size of its own data
+   * @param path the znode's path; {@code /} for the root
+   * @param depth the number of the znode's ancestors
+   * @param bytes the size of the znode's own data
    */
   ZnodeSubtreeStats(String path, int depth, long bytes) {
     this.path = path;

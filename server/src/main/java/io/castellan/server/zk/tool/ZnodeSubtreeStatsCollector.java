@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * the znodes that pass a filter.
  *
  * <p>A snapshot is in depth-first order, so a subtree is complete once a znode outside it is read.
- * The filter is applied to the subtree's root at that point. A rejected root is always the last
- * element of the result list, because its descendants have already been rejected and removed.
+ * The filter is then applied to the subtree's top znode. If the filter rejects that znode, it has
+ * already rejected and removed all of the znode's descendants. The znode is therefore the last
+ * element of the result list, and is cheap to remove.
  */
 final class ZnodeSubtreeStatsCollector implements SnapshotZnodeVisitor {
   private final String start;
@@ -24,18 +25,21 @@ final class ZnodeSubtreeStatsCollector implements SnapshotZnodeVisitor {
   private final List<ZnodeSubtreeStats> subtrees = new ArrayList<>();
 
   /**
-   * Creates the collector.
+   * Creates a collector of subtree statistics.
    *
    * @param start the path of the topmost znode, which has depth 0
-   * @param filter decides whether to keep a znode once its subtree has been read; it must not
-   *     reject a znode while keeping one of its descendants
+   * @param filter decides whether to keep a znode once its subtree has been read; if it keeps a
+   *     znode, it must also keep that znode's ancestors
    */
   ZnodeSubtreeStatsCollector(String start, Predicate<ZnodeSubtreeStats> filter) {
     this.start = start;
     this.filter = filter;
   }
 
-  /** Returns the subtree totals of the collected znodes, parents before children. */
+  /**
+   * Returns the descendant count and data size of each collected znode's subtree, parents before
+   * children.
+   */
   List<ZnodeSubtreeStats> subtrees() {
     return subtrees;
   }

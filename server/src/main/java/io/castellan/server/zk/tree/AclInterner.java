@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Interns ACLs so that equal lists share one object, because a tree has millions of znodes but few
- * distinct ACLs. Owned by the ensemble lane.
+ * Interns ACLs so that equal lists share one object. A data tree can have millions of znodes but
+ * usually has few distinct ACLs. Owned by the ensemble lane.
  *
- * <p>Entries are weak references, so an ACL is released with the last znode and image that use it,
- * without reference counting. The ACL ids in a snapshot are assigned while the snapshot is written.
+ * <p>Entries are weak references, so an ACL is garbage-collected once no znode in any version of
+ * the tree uses it. Unlike Apache ZooKeeper's ACL cache, this class keeps no reference counts or
+ * ACL ids; the snapshot writer assigns the ids.
  */
 public final class AclInterner {
   /**
@@ -33,7 +34,10 @@ public final class AclInterner {
     }
   }
 
-  /** Returns an immutable list equal to this one, normally the same object for equal lists. */
+  /**
+   * Returns an immutable ACL list equal to the argument. Equal arguments normally yield the same
+   * shared object.
+   */
   public List<Acl> intern(List<Acl> acl) {
     if (acl.isEmpty()) {
       return List.of();

@@ -82,7 +82,8 @@ final class CompactZnode extends Znode {
   }
 
   /**
-   * Computes the digest on demand, because it is needed only when the znode is added or removed.
+   * Computes this znode's digest on each call instead of caching it, because it is needed only when
+   * the znode is added to the tree or removed.
    */
   @Override
   int digest(String path, DataTreeOptions options) {

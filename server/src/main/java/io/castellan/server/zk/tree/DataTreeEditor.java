@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the changes of one transaction to a tree image, producing the next image. Used by a
+ * Applies the changes of one transaction to an immutable data tree, producing a new tree. Used by a
  * single thread; discarding the editor rolls everything back.
  *
- * <p>No method checks permissions, because that happened when the transaction was prepared. When
- * the log is replayed over a fuzzy snapshot, a change may already be in the tree. It is then
- * skipped, except that the parent's cversion and pzxid are still advanced.
+ * <p>No method checks permissions, because they were checked when the transaction was prepared.
+ * When the log is replayed over a fuzzy snapshot, a change may already be in the tree. Such a
+ * change is skipped, except that the parent's cversion and pzxid are still advanced.
  */
 public final class DataTreeEditor {
   private ImmutableDataTree image;
@@ -89,8 +89,9 @@ public final class DataTreeEditor {
     Znode.Builder parentBuilder = parent.toBuilder();
     parentBuilder.children = parent.children().with(node);
     // Never move the parent's cversion and pzxid backwards: during log replay, the parent may
-    // already be newer than this transaction. As in Apache ZooKeeper, this check also freezes both
-    // values once cversion overflows, so all later sequential znodes get the same number.
+    // already be newer than this transaction. As a side effect, both values stop changing once
+    // cversion overflows, so all later sequential znodes get the same number. Apache ZooKeeper
+    // behaves the same way.
     if (parentCversion > parent.cversion()) {
       parentBuilder.cversion = parentCversion;
       parentBuilder.pzxid = zxid;

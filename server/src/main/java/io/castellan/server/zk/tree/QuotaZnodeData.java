@@ -22,8 +22,9 @@ record QuotaZnodeData(SortedMap<String, Long> amounts) {
   private static final long NONE = -1;
 
   /**
-   * Maximum number of bytes parsed from a quota znode, which is limited because every write under a
-   * quota parses that data. All four quota values fit in less than half of this limit.
+   * The maximum number of bytes parsed from a quota znode. It bounds the cost of writes, because
+   * every write under a quota parses that znode. Valid quota data needs less than half of this
+   * size.
    */
   private static final int MAX_BYTES = 512;
 

@@ -137,9 +137,9 @@ final class SnapshotDataTreeBuilder {
   }
 
   /**
-   * Finishes the previously read znode and its ancestors, up to but excluding the parent of the
-   * given path. In depth-first order, those znodes can get no more children. Returns false if the
-   * parent is not among the unfinished znodes.
+   * Builds the pending znodes that are not ancestors of {@code path}. A snapshot is in depth-first
+   * order, so those znodes can get no more children. Returns false if the parent of {@code path} is
+   * not pending, which means that the order is not depth-first.
    */
   private boolean closeUntilParent(String path, int nameStart) {
     int parent = open.size() - 1;

@@ -79,13 +79,13 @@ public abstract sealed class Znode permits CompactZnode, FullStatZnode {
 
   public abstract ZnodeType kind();
 
-  /** Returns the number of data changes. */
+  /** Returns the znode's data version, which counts the changes to its data. */
   public abstract int version();
 
   /** Returns the stored cversion, which is the number of children ever created. */
   public abstract int cversion();
 
-  /** Returns the number of ACL changes. */
+  /** Returns the znode's ACL version, which counts the changes to its ACL. */
   public abstract int aversion();
 
   public abstract ZnodeChildren children();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * ZnodeHashCollisionBucket} of znodes with equal hashes.
  */
 public final class ZnodeChildren {
-  /** The empty set. */
+  /** The empty set of children. */
   public static final ZnodeChildren NONE = new ZnodeChildren(0, 0, new Branch(0, new Object[0]));
 
   static final int BITS = 5;
@@ -43,7 +43,7 @@ public final class ZnodeChildren {
     return nodes.isEmpty() ? NONE : ZnodeChildrenTrieBuilder.build(nodes);
   }
 
-  /** Returns a set backed by an already built trie. */
+  /** Returns the set of child znodes that is stored in the given, already built hash trie. */
   static ZnodeChildren of(int count, Branch root) {
     int[] descendantCount = {0};
     root.forEach(child -> descendantCount[0] += subtreeSize(child));
@@ -172,7 +172,11 @@ public final class ZnodeChildren {
     return bytes[0];
   }
 
-  /** Returns the capacity that {@code new HashSet<>(8)} has when it holds this many children. */
+  /**
+   * Returns the table capacity that Apache ZooKeeper's child set, a {@code new HashSet<>(8)}, would
+   * have for this number of children. The capacity determines the order in which Apache ZooKeeper
+   * lists the children.
+   */
   private int apacheHashSetCapacity() {
     int capacity = 8;
     while (count > capacity / 4 * 3) {

@@ -3,9 +3,9 @@ package io.castellan.server.zk.tree;
 import java.util.List;
 
 /**
- * Builds the trie for many children at once, allocating each branch at its final size instead of
- * copying branches for every insertion. It radix-partitions the znodes by five hash bits at a time,
- * alternating between two pairs of arrays.
+ * Builds the hash trie of a znode's children in bulk. Each branch is allocated once at its final
+ * size, instead of being copied for every insertion. The children are radix-sorted by name hash,
+ * five bits per trie level, using scratch arrays.
  */
 final class ZnodeChildrenTrieBuilder {
   private static final int SLOTS = 1 << ZnodeChildren.BITS;
@@ -28,8 +28,8 @@ final class ZnodeChildrenTrieBuilder {
   }
 
   /**
-   * Builds the branch for the znodes in the range from {@code begin} to {@code end}, overwriting
-   * that range.
+   * Builds the trie branch for the znodes at the array indexes from {@code begin} to {@code end}.
+   * That part of the arrays is overwritten.
    *
    * @param shift the number of hash bits that the parent branches have used
    */

@@ -45,12 +45,15 @@ public final class ZnodeNamespaceQuotaMetrics {
     }
   }
 
-  /** Returns the znode count limit of each namespace that has one. */
+  /**
+   * Returns the quota's znode count limit for each namespace (top-level znode) that has such a
+   * limit.
+   */
   public Map<String, Number> countLimits() {
     return limits(ZnodeQuotaUsage::count);
   }
 
-  /** Returns the byte limit of each namespace that has one. */
+  /** Returns the quota's byte limit for each namespace (top-level znode) that has such a limit. */
   public Map<String, Number> bytesLimits() {
     return limits(ZnodeQuotaUsage::bytes);
   }

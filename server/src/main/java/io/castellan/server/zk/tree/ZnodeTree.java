@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * Owned by the ensemble lane, and by the starting thread during startup.
  */
 public final class ZnodeTree {
-  /** The version that Apache ZooKeeper gives the {@code /zookeeper/config} znode. */
+  /**
+   * The data version that Apache ZooKeeper reports in the stat of the {@code /zookeeper/config}
+   * znode.
+   */
   private static final int CONFIG_NODE_VERSION = -1;
 
   private AclInterner acls = new AclInterner();
@@ -142,8 +145,8 @@ public final class ZnodeTree {
   }
 
   /**
-   * Makes the tree that results from a transaction the current data tree. The result must have been
-   * computed from the version of the tree that it replaces.
+   * Commits a transaction by installing its precomputed result as the current data tree. The result
+   * must have been computed from the tree that it replaces.
    *
    * @return the changes that the transaction made
    */
@@ -201,8 +204,8 @@ public final class ZnodeTree {
   }
 
   /**
-   * Sets the tree's last zxid to the one stored at the end of a snapshot, but only if the zxid in
-   * the snapshot's file name is 0.
+   * Sets the tree's last zxid to the zxid stored at the end of the snapshot being loaded. Does
+   * nothing if the snapshot's file name already supplied a non-zero zxid.
    */
   public void loadLastZxid(long zxid) {
     if (lastZxid == 0) {

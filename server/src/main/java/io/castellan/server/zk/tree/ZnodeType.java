@@ -20,7 +20,7 @@ public enum ZnodeType {
   /** The stored ephemeralOwner value of a container znode. */
   public static final long CONTAINER_OWNER = Long.MIN_VALUE;
 
-  /** The maximum time to live. */
+  /** The maximum time to live of a TTL znode. */
   public static final long MAX_TTL_MS = (1L << 40) - 1;
 
   private static final int TOP_BYTE_SHIFT = 56;

@@ -56,7 +56,10 @@ final class DeleteZnodeTxnPreparer {
     return new DeleteTxn(path);
   }
 
-  /** Prepares the server's own deletion of an empty container or an expired TTL znode. */
+  /**
+   * Prepares the transaction with which the server automatically deletes an empty container znode
+   * or an expired TTL znode.
+   */
   static Txn deleteContainer(ZkTxnPrepareContext context, String path) {
     if (!isDeletable(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);

@@ -11,7 +11,9 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
  * @param result the resulting tree and changes, assuming that all earlier transactions commit
  */
 public record PreparedZkTxn(LoggedTxn txn, DataTreeEditor.EditResult result) {
-  /** Computes the result of another server's transaction on this server's tree. */
+  /**
+   * Computes how a transaction that another server prepared would change this server's data tree.
+   */
   public static PreparedZkTxn of(LoggedTxn txn, ZnodeTree tree) {
     return new PreparedZkTxn(txn, tree.computeResult(txn));
   }

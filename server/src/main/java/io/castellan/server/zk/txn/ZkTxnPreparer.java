@@ -35,16 +35,16 @@ import org.slf4j.LoggerFactory;
  * to Apache ZooKeeper's PrepRequestProcessor. Owned by the leader's ensemble lane.
  *
  * <p>Each operation makes its checks in the same order as Apache ZooKeeper, because the first
- * failed check determines the client's error code. The operations of a multi are prepared in order
- * on the same editor, so each sees the earlier ones, and the editor is discarded if one fails.
+ * failed check determines the client's error code. The operations of a multi are prepared in order,
+ * and each sees the changes of the earlier ones. If one operation fails, all of those changes are
+ * discarded.
  */
 public final class ZkTxnPreparer {
   private static final Logger log = LoggerFactory.getLogger(ZkTxnPreparer.class);
 
   /**
-   * Part of the limit on the work of a multi that creates quotas. To compute their initial usage,
-   * the multi may traverse at most twice the number of znodes in the whole tree, plus this
-   * constant.
+   * Creating a quota traverses its subtree to compute the initial usage. One multi may traverse at
+   * most twice the number of znodes in the data tree, plus this constant.
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
@@ -104,9 +104,9 @@ public final class ZkTxnPreparer {
 
   /**
    * Prepares the transaction, turning an unexpected exception into a marshalling error as Apache
-   * ZooKeeper does. That is safe, because preparing a transaction never modifies the current data
-   * tree. An exception in createSession or closeSession is rethrown, because the session table
-   * would no longer match the log.
+   * ZooKeeper does. Continuing is safe, because preparing a transaction never modifies the current
+   * data tree. An exception in createSession or closeSession is rethrown instead, since continuing
+   * could leave the session table inconsistent with the log.
    */
   private Txn prepareOrFail(ZkTxnPrepareContext context) {
     ZkWriteRequest request = context.request();
@@ -250,10 +250,9 @@ public final class ZkTxnPreparer {
 
   private Txn closeSession(ZkTxnPrepareContext context) {
     List<String> paths = context.pending().ephemeralsOf(context.request().sessionId());
-    // Remove the session's ephemeral znodes from the leader's pending tree now. They cannot be
-    // looked up later from the transaction, which does not always list their paths. They cannot be
-    // taken from the committed tree either, which lacks the ephemerals whose creation is not
-    // committed yet.
+    // Delete the session's ephemeral znodes here, using the list that includes uncommitted creates.
+    // Applying the closeSession transaction would not be enough: it does not always list the paths,
+    // and the committed tree lacks ephemerals whose creation is not yet committed.
     for (String path : paths) {
       context.editor().delete(path, context.zxid());
     }

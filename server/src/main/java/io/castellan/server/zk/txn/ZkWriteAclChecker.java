@@ -11,9 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks ACLs for the write request that is being prepared. All operations of a multi share one
- * cache of permission decisions. They also share one size limit for expanding ACL entries with the
- * {@code auth} scheme into the client's identities. Owned by the leader's ensemble lane.
+ * Checks ACLs for the write request that is being prepared. Owned by the leader's ensemble lane.
+ *
+ * <p>All operations of a multi share one cache of permission decisions. An ACL entry with the
+ * {@code auth} scheme is expanded into the client's identities, and the total size of these
+ * expansions is limited per request.
  */
 final class ZkWriteAclChecker {
   private static final Logger log = LoggerFactory.getLogger(ZkWriteAclChecker.class);

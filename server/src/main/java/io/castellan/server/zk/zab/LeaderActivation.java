@@ -12,8 +12,8 @@ import java.util.function.LongUnaryOperator;
  */
 final class LeaderActivation {
   /**
-   * Limit on how far a learner's acceptedEpoch may exceed the leader's. Each epoch in between must
-   * have been chosen by a quorum, so a larger gap is implausible.
+   * The limit on how far a learner's acceptedEpoch may exceed the leader's. Epochs advance by one
+   * per election, so a learner that is further ahead than this is implausible.
    */
   private static final long MAX_EPOCHS_AHEAD = 1 << 20;
 
@@ -137,11 +137,11 @@ final class LeaderActivation {
           lookingCheck.wasLookingSince(serverId, nowMs - config.timeouts().initMs());
       if (isVoter && recentlyLooking && learnerInfo.acceptedEpoch() > epoch()) {
         // This voter accepted a later epoch from another prospective leader during a network
-        // partition, so it can never follow this leader's epoch. Apache ZooKeeper's leader would
-        // continue without the voter permanently. This leader steps down instead, so that a new
-        // epoch includes the voter. Because any connection can claim a later epoch, the leader
-        // steps down only if it recently received a LOOKING notification from the voter. If that
-        // notification was lost, the voter sends another in its next election.
+        // partition, so it can never follow this leader. Apache ZooKeeper's leader would continue
+        // without the voter permanently. This leader steps down instead, so that the voter can join
+        // the next epoch. Any connection can claim a later epoch, so the leader steps down only if
+        // it recently received a LOOKING notification from the voter. If that notification was
+        // lost, the voter sends another in its next election.
         actions.add(
             new ZabAction.LeaveRole(
                 "server "
@@ -161,8 +161,9 @@ final class LeaderActivation {
   /**
    * Returns whether a connecting server's data must come from another ensemble. This is the case if
    * the server's currentEpoch is higher than this leader's epoch while a quorum still follows this
-   * leader. Within one ensemble, a quorum would have had to accept that higher epoch. Such a server
-   * is dangerous, because it would win the next election and replace all of this ensemble's data.
+   * leader. Had the higher epoch arisen in this ensemble, a quorum would have accepted it and
+   * stopped following this leader. Such a server is dangerous, because it would win the next
+   * election and replace all of this ensemble's data.
    */
   private boolean hasForeignHistory(long serverId) {
     if (!isEstablished() || currentEpochs.applyAsLong(serverId) <= epoch()) {

@@ -53,9 +53,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /**
-   * Returns whether a learner counts toward a quorum. This includes an observer that becomes a
-   * voter in the proposed config: it persists epochs and history like any other learner, and
-   * without it a new leader might never complete a half-finished reconfig.
+   * Returns whether a learner counts toward a quorum. An observer counts if the proposed config
+   * makes it a voter. That is safe, because observers persist epochs and history as followers do.
+   * Without that observer, a new leader might never complete a half-finished reconfig.
    */
   boolean isVoter(ConnectedLearner learner) {
     return quorumConfig.quorumVerifier().isVoter(learner.serverId);
@@ -180,9 +180,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
   }
 
   /**
-   * Ends the leader role in favor of the successor that a reconfig designated, once all learners
-   * have disconnected. Closing their connections first could discard a COMMITANDACTIVATE that is
-   * still in flight.
+   * Hands leadership to the successor that a reconfig designated, once all learners have
+   * disconnected. The leader waits instead of closing their connections, because closing could
+   * discard a COMMITANDACTIVATE that is still in flight.
    *
    * @param timeoutMs how long to wait for the remaining learners
    */

@@ -8,10 +8,12 @@ import java.util.List;
  * 3.5 and later, so that mixed ensembles behave consistently.
  *
  * @param kind the sync mode
- * @param zxid for DIFF, the leader's last zxid, or the learner's if it lacks nothing; for TRUNC,
- *     the last zxid to keep; for SNAP, the last zxid in the leader's tree
- * @param txns the transactions sent after the DIFF, TRUNC or SNAP packet
- * @param startsFromTxnLog whether earlier transactions are first sent from the transaction log
+ * @param zxid the zxid in the DIFF, TRUNC or SNAP packet. For DIFF it is the leader's last zxid, or
+ *     the learner's last zxid if the learner is up to date. For TRUNC it is the last zxid to keep.
+ *     For SNAP it is the last zxid in the leader's data tree
+ * @param txns the in-memory transactions sent after that packet
+ * @param startsFromTxnLog whether older transactions from the transaction log are sent before
+ *     {@code txns}
  */
 record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean startsFromTxnLog) {
   enum Kind {
@@ -66,9 +68,9 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
     long first = log.isEmpty() ? lastZxid : log.firstZxid();
     long last = log.isEmpty() ? lastZxid : log.lastZxid();
     if (learnerZxid > last && !Zxid.isFirst(learnerZxid)) {
-      // A zxid with counter 0 only marks the start of an epoch and is in no transaction log. Send
-      // SNAP instead of a TRUNC to such a zxid, because an Apache ZooKeeper learner would wrongly
-      // keep the transaction that follows it.
+      // A zxid with counter 0 only marks the start of an epoch and is in no transaction log. If the
+      // leader's history ends at such a zxid, send SNAP instead of TRUNC. An Apache ZooKeeper
+      // learner that truncated to that zxid would wrongly keep its next logged transaction.
       return Zxid.isFirst(last) ? snap(lastZxid) : new LearnerSyncPlan(Kind.TRUNC, last, List.of());
     }
     if (learnerZxid < first || learnerZxid > last) {

@@ -98,7 +98,8 @@ public final class LearnerSyncReceiver {
 
   /**
    * Disables the transaction log, so that only snapshots are persisted. The currentEpoch file is
-   * then not updated either, because it would claim that the leader's history is on disk.
+   * then not updated either, because a new currentEpoch would falsely imply that the leader's
+   * history is on disk.
    */
   void disableTxnLog() {
     txnLogEnabled = false;

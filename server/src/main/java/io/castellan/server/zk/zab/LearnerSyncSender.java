@@ -9,17 +9,17 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Sends learners the history that they lack (Zab 1.0, synchronization): from the committed log in
- * memory, from the transaction log followed by the committed log, or as a snapshot. Owned by the
- * ensemble lane.
+ * Sends learners the history that they lack (Zab 1.0, synchronization). The history comes from the
+ * in-memory cache of committed proposals, from the transaction log followed by that cache, or from
+ * a snapshot. Owned by the ensemble lane.
  *
  * <p>The transaction log is searched asynchronously. The leader keeps serving, and transactions
  * committed in the meantime are sent from memory.
  *
- * <p>The tree may lag behind the last commit, because a {@link ZabAction.ActivateConfig} that waits
- * for the disk blocks the actions that apply transactions. The other learners already have those
- * commits and they are never resent, so a learner that connects at that moment must receive them as
- * part of its sync.
+ * <p>The leader's data tree may lag behind the last commit while a {@link ZabAction.ActivateConfig}
+ * waits for the disk. The commits that are not yet applied have already been broadcast and are
+ * never resent. A learner that connects at that moment must therefore receive them as part of its
+ * sync.
  */
 final class LearnerSyncSender {
   private final boolean forceSnapshotSync;
@@ -130,9 +130,9 @@ final class LearnerSyncSender {
     }
     actions.add(new ZabAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
     // From now on the learner receives every new proposal and commit, with no gap after the history
-    // that was just sent. Observers receive only committed transactions. Outstanding proposals are
-    // sent after NEWLEADER because a ZooKeeper 3.6 follower discards uncommitted proposals on
-    // NEWLEADER and then fails on their COMMIT (ZOOKEEPER-4394).
+    // that was just sent. Observers receive only committed transactions. Outstanding proposals must
+    // be sent after NEWLEADER: a ZooKeeper 3.6 follower discards uncommitted proposals when it
+    // receives NEWLEADER, and then fails on their COMMIT (ZOOKEEPER-4394).
     if (!learner.observer) {
       for (PreparedZkTxn txn : proposals.all()) {
         actions.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn.txn())));

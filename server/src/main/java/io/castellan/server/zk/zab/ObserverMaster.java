@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Lets a follower serve observers in the leader's place ({@code observerMasterPort}, since 3.6). It
- * syncs them from its own history, sends INFORM for each commit, and forwards their requests to the
- * leader. Owned by the ensemble lane.
+ * Lets a follower serve observers in the leader's place ({@code observerMasterPort}, since 3.6).
+ * The follower syncs the observers from its own history, sends INFORM for each commit, and forwards
+ * their requests to the leader. Owned by the ensemble lane.
  *
- * <p>The leader responds to each kind of request in order, so one FIFO queue per kind is enough to
- * route the responses.
+ * <p>The leader responds to sync requests in order, and likewise to REVALIDATE requests. One FIFO
+ * queue for each of the two is therefore enough to route responses back to the right observer.
  */
 final class ObserverMaster {
   private final ConnectedLearnerRegistry observers =

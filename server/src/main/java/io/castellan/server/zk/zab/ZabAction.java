@@ -26,8 +26,8 @@ public sealed interface ZabAction {
   record Log(LoggedTxn txn) implements ZabAction {}
 
   /**
-   * Applies committed transactions that this server prepared itself to the data tree. Their clients
-   * may then get responses.
+   * Applies committed transactions to the data tree, after which their clients may get responses.
+   * Used for transactions that this server prepared as leader or standalone server.
    */
   record Commit(List<PreparedZkTxn> txns) implements ZabAction {}
 

@@ -25,9 +25,9 @@ public final class ZabFollowerRole implements ZabRole {
   private final Deque<LoggedTxn> pending = new ArrayDeque<>();
 
   /**
-   * Proposals that are logged or being logged but not yet acknowledged. Other servers may commit a
-   * proposal before it is fsynced here. An Apache ZooKeeper leader still expects the ACK and drops
-   * the follower after {@code syncLimit} without it.
+   * The zxids of the proposals that this follower has not yet acknowledged. A proposal stays here
+   * even if it is committed before this follower has fsynced it. An Apache ZooKeeper leader still
+   * expects the ACK, and drops the follower if the ACK does not arrive within {@code syncLimit}.
    */
   private final Deque<Long> unacknowledged = new ArrayDeque<>();
 
@@ -243,7 +243,10 @@ public final class ZabFollowerRole implements ZabRole {
     return actions;
   }
 
-  /** Applies the logged but uncommitted proposals, because the leader may have committed them. */
+  /**
+   * Applies the proposals that this follower has logged without receiving a COMMIT. The leader may
+   * have committed them before the follower's role ended.
+   */
   @Override
   public List<ZabAction> onRoleEnded() {
     List<ZabAction> actions = new ArrayList<>(pending.size());

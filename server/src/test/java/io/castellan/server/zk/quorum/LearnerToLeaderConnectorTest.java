@@ -41,7 +41,7 @@ class LearnerToLeaderConnectorTest {
   }
 
   @Test
-  void givesUpAfterTryingAllAddressesTenTimesEvenBeforeTimeout() {
+  void stopsConnectingToUnreachableLeaderAfterTenAttemptsEvenIfTimeRemains() {
     connectToUnreachableLeader(1_000_000);
     lane.runUntil(10 * PAUSE_MS);
     assertTrue(failed);

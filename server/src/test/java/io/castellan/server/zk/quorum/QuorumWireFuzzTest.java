@@ -124,10 +124,10 @@ class QuorumWireFuzzTest implements FuzzTarget {
   }
 
   /**
-   * Returns whether the packet may contain text that changes when it is decoded and encoded again.
-   * As in Apache ZooKeeper, Jute corrupts characters outside the Basic Multilingual Plane, and
-   * invalid UTF-8 becomes longer when it is re-encoded. The check looks for the first UTF-8 byte of
-   * a surrogate or of the replacement character.
+   * Returns whether the packet may contain text that would not survive decoding and re-encoding. As
+   * in Apache ZooKeeper, Jute corrupts characters outside the Basic Multilingual Plane, and invalid
+   * UTF-8 becomes longer when it is re-encoded. The check looks for the bytes 0xed and 0xef, which
+   * start an encoded surrogate and the replacement character.
    */
   private static boolean mayHaveLossyText(ByteBuf packet) {
     return packet.bytesBefore((byte) 0xed) >= 0 || packet.bytesBefore((byte) 0xef) >= 0;

@@ -85,7 +85,7 @@ class ZabConnectionTest {
   }
 
   @Test
-  void sendingOrReceivingLargeMessageCountsAsConnectionProgress() {
+  void transferringLargeMessageIsReportedAsActivityOnTheConnection() {
     sendFollowerInfo();
     assertFalse(connection.takeProgress());
     connection.send(Unpooled.buffer().writeZero(MAX_BYTES));

@@ -77,7 +77,7 @@ final class DeterministicZkServer {
    * Creates a server backed by data directories.
    *
    * @param tree the tree recovered from those directories
-   * @param snapCount a snapshot is taken after half this many transactions
+   * @param snapCount twice the number of transactions between snapshots
    */
   DeterministicZkServer(ManualClock clock, ZkDataDirectories disk, ZnodeTree tree, int snapCount) {
     this(clock, ZooThrottle.NONE, tree, disk.log(), disk::writeSnapshot, snapCount);

@@ -66,7 +66,7 @@ class ZkClientProtocolFuzzTest implements FuzzTarget {
   private static final ZkRequestHandlerRegistry REQUESTS = new ZkRequestHandlerRegistry();
 
   /**
-   * The Jute decoders to fuzz besides those for ordinary requests. Most of them decode the
+   * Additional Jute decoders to fuzz, besides the request handlers' own. Most of them decode the
    * responses that the broker's ZooKeeper client receives.
    */
   private static final List<Consumer<JuteReader>> OTHER_DECODERS =

@@ -125,7 +125,7 @@ class ZkSessionLifecycleTest {
   }
 
   @Test
-  void latestConnectionOwnsSession() {
+  void resumingSessionOnNewConnectionClosesOldConnection() {
     var first = openSession();
     first.send(1, OpCode.CREATE, new Create.Request("/a", null, Acl.OPEN, EPHEMERAL)::write);
     var second = server.connect().resume(first.session());

@@ -192,9 +192,9 @@ class ZkThrottlingTest {
     write(other, 1);
     leaving.send(1, OpCode.CREATE, new Create.Request("/e", null, Acl.OPEN, 1)::write);
     leaving.send(2, OpCode.CLOSE_SESSION, nothing -> {});
-    // The throttle allows two requests in flight, so closeSession is queued. It is dispatched when
-    // the other client's write completes, which is before the closing client's create has been
-    // applied.
+    // The throttle allows two requests in flight: the other client's write and the create.
+    // closeSession is dispatched as soon as the other client's write completes, while the create is
+    // still unapplied.
     server.runUntilIdle();
     assertTrue(leaving.closed);
     assertNull(server.ensemble.tree().image().find("/e"));

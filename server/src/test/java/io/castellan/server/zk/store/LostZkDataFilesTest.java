@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that recovery from deleted data files neither produces a wrong history nor writes to
- * another volume.
+ * Tests the handling of deleted ZooKeeper data files. A learner must never be synced across a
+ * deleted log, and a directory must not be recreated while its volume is unmounted.
  */
 class LostZkDataFilesTest {
   private static final long EPOCH_1 = 1L << 32;

@@ -55,7 +55,7 @@ class PreallocatedTxnLogTest {
    * preallocated log file.
    */
   @Test
-  void preallocatedNextLogIsStillUsableAfterRecoveryHasRun() {
+  void recoveryDoesNotBreakLogFileThatWasPreallocatedInBackground() {
     try (TxnLog log = log()) {
       log.append(TxnLogFixtures.create(1));
       log.roll();
@@ -67,7 +67,7 @@ class PreallocatedTxnLogTest {
   }
 
   @Test
-  void toleratesDeletedPreallocatedFile() throws IOException {
+  void appendSucceedsAfterPreallocatedNextLogFileIsDeleted() throws IOException {
     try (TxnLog log = log()) {
       log.append(TxnLogFixtures.create(1));
       log.roll();

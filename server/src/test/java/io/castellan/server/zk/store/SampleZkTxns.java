@@ -34,7 +34,10 @@ public final class SampleZkTxns {
 
   private SampleZkTxns() {}
 
-  /** Returns the transactions, from zxid 1 on. The last one closes the session. */
+  /**
+   * Returns a sample transaction history that starts at zxid 1. Its first transaction creates a
+   * session and its last one closes that session.
+   */
   public static List<LoggedTxn> history() {
     byte[] data = "count=9,bytes=99".getBytes(UTF_8);
     List<Acl> acl = List.of(new Acl(31, new Id("digest", "user:hash")));

@@ -88,7 +88,7 @@ class TxnLogDiffSyncSourceTest {
   }
 
   @Test
-  void failsOnZxidGapInRange() {
+  void readingTransactionsForDiffSyncThrowsOnZxidGap() {
     TxnLogFixtures.write(layout, 1, 10);
     TxnLogFixtures.write(layout, 12, 20);
     try (TxnLogRangeIterator range = newSource(0).between(5, 20)) {

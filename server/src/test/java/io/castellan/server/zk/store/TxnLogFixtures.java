@@ -56,7 +56,10 @@ final class TxnLogFixtures {
     }
   }
 
-  /** Returns the start position of each entry, followed by the end of the last one. */
+  /**
+   * Returns the byte position at which each entry of a transaction log file starts. The last
+   * element is the position at which the entries end.
+   */
   static List<Long> positions(Path file) {
     List<Long> positions = new ArrayList<>();
     try (TxnLogFileReader reader = new TxnLogFileReader(file, MAX_LENGTH_BYTES)) {

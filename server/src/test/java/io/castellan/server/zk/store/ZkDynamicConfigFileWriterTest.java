@@ -82,7 +82,7 @@ class ZkDynamicConfigFileWriterTest {
   }
 
   @Test
-  void proposedConfigIsStoredBesideActiveConfigUntilActivation() {
+  void proposedConfigStaysInDynamicNextFileUntilItIsActivated() {
     files.activate(FIRST, true, true);
     files.writeProposed(SECOND);
 
@@ -143,7 +143,7 @@ class ZkDynamicConfigFileWriterTest {
   }
 
   @Test
-  void failsWhenProposedConfigCannotBeStoredAnywhere() throws Exception {
+  void writingProposedConfigThrowsWhenConfigDirAndDataDirAreBothUnwritable() throws Exception {
     blockWritesTo("zoo.cfg.dynamic.next");
     blockWritesTo("ensemble.next");
 

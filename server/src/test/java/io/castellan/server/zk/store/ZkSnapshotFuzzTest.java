@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.zip.Adler32;
 
 /**
- * Fuzzes ZooKeeper snapshots. A corrupt one must fail with a {@link JuteException}, since only that
- * makes recovery fall back to an older snapshot. A tree that was loaded must survive the next
- * snapshot.
+ * Fuzzes ZooKeeper snapshots. A corrupt snapshot must fail with a {@link JuteException}, since only
+ * that exception makes recovery fall back to an older snapshot. A tree that loads successfully must
+ * be unchanged after it is written to a new snapshot and read back.
  *
- * <p>Input: a byte that selects the compression, and the file.
+ * <p>The fuzz input is one byte that selects the compression, followed by the file's contents.
  */
 class ZkSnapshotFuzzTest implements FuzzTarget {
   private static final ZkSnapshotCompression[] COMPRESSIONS = ZkSnapshotCompression.values();

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Crashes a data directory at every point of a workload, and checks that it recovers with
- * everything that was fsynced.
+ * Simulates a power loss at every point of a write workload, and checks that recovery finds every
+ * transaction that was fsynced.
  */
 class ZkStorePowerLossTest {
   private static final ZkTxnLogConfig LOG_CONFIG = new ZkTxnLogConfig(16 << 10, 60_000, true, 1000);
@@ -173,7 +173,7 @@ class ZkStorePowerLossTest {
   }
 
   @Test
-  void failsRecoveryOnFlippedBitInLastBatch() throws IOException {
+  void recoveryFailsWhenBitIsFlippedInLastFsyncedTransactions() throws IOException {
     ZkDataDirLayout layout = ZkDataDirLayout.open(real, real);
     snapshot(layout, 0);
     try (TxnLog log = open(layout)) {

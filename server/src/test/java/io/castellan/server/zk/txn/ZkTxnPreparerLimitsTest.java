@@ -52,7 +52,7 @@ class ZkTxnPreparerLimitsTest {
   private long zxid;
 
   @Test
-  void aclOfZnodeIsEvaluatedOnlyOncePerMultiRequest() {
+  void multiEvaluatesAclOnceWhenManyOperationsTargetSameZnode() {
     List<Acl> acl =
         IntStream.rangeClosed(1, ACL_ENTRIES)
             .mapToObj(i -> new Acl(31, new Id(SCHEME, "" + i)))

@@ -28,7 +28,7 @@ class ForeignEpochDetectorTest {
   }
 
   @Test
-  void staleLeaderEpochsSeenFarApartDoNotIndicateDataFromAnotherEnsemble() {
+  void occasionalLeaderWithLowerEpochIsNotTakenForDifferentEnsemble() {
     assertFalse(detector.onStaleLeaderEpoch(0));
     assertFalse(detector.onStaleLeaderEpoch(INIT_AND_SYNC_MS + 1));
     assertFalse(detector.onStaleLeaderEpoch(INIT_AND_SYNC_MS + 2));

@@ -21,8 +21,8 @@ final class MonotonicZxidInvariant {
   }
 
   /**
-   * Sets the last zxid that this invariant remembers for a server, because a restart, TRUNC or SNAP
-   * may legitimately move that zxid backwards.
+   * Resets the last applied zxid recorded for a server. Called after a restart, TRUNC or SNAP, each
+   * of which may legitimately lower that zxid.
    */
   void resetTo(long server, long lastZxid) {
     last.put(server, lastZxid);

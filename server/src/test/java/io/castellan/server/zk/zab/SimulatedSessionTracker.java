@@ -18,9 +18,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Tracks the sessions of a simulated server with the production session tracker, and remembers
- * which clients are waiting for a response. The simulation also submits writes directly on each
- * server. Those writes use the server ID as their session ID, and such sessions never expire.
+ * Tracks the sessions of a simulated server, using the production session tracker. It also
+ * remembers which clients are waiting for a response.
+ *
+ * <p>Some simulated writes have no client. They use the server ID as their session ID, which this
+ * class treats as a session that never expires.
  */
 final class SimulatedSessionTracker implements LeaderSessionTracker {
   private static final long MAX_SERVER_ID = 99;
@@ -70,8 +72,8 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
   }
 
   /**
-   * Called when the server takes a new Zab role. As a learner, it collects the touched sessions to
-   * report to its leader.
+   * Called when the server takes a new Zab role. If the role is follower or observer, the tracker
+   * starts recording which sessions are active, so that they can be reported to the leader.
    */
   void begin(boolean isLearner) {
     tracker.collectTouches(isLearner);

@@ -107,8 +107,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   /**
-   * Returns whether the server is serving and has not stopped serving since {@link
-   * #servingPeriod()} returned the given value.
+   * Returns whether the server has been serving without interruption.
+   *
+   * @param since an earlier result of {@link #servingPeriod()}, which identifies the start of the
+   *     interval
    */
   boolean isServingSince(long since) {
     return isServing() && servingPeriod == since;
@@ -449,8 +451,9 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   /**
-   * When a bug is injected, sometimes crashes the server just after it writes an epoch to disk. The
-   * bug shows only in that short window, and would otherwise take too many seeds to find.
+   * In runs with an injected bug, sometimes crashes the server just after it writes an epoch to
+   * disk. Some injected bugs cause harm only if the server crashes at that moment, which random
+   * crashes would rarely hit.
    */
   private void maybeCrashSoon() {
     if (cluster.injectedBug != InjectedZabBug.NONE && simulation.chance(0.2)) {

@@ -143,9 +143,8 @@ final class SimulatedZkClient {
       onConnected();
       return;
     }
-    // A session may legitimately expire when the client has had no contact with a server for only
-    // half the session timeout, because its last heartbeat may never have been forwarded to the
-    // leader.
+    // Allow expiry after only half the session timeout without contact. The client's last heartbeat
+    // may have reached its server without ever being forwarded to the leader.
     long silentMs = simulation.nowMs() - lastHeardMs;
     assertTrue(
         lastHeardMs == 0 || silentMs > TIMEOUT_MS / 2,

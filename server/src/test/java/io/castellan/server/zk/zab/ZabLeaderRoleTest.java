@@ -156,7 +156,7 @@ class ZabLeaderRoleTest {
    * reconnects and the leader soon applies those transactions.
    */
   @Test
-  void disconnectsLearnerIfCommitsItNeedsAreInNeitherTreeNorCommittedLog() {
+  void disconnectsNewLearnerIfUnappliedCommitsAreMissingFromProposalCache() {
     committedLog = new CommittedProposalCache(0);
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
@@ -173,7 +173,7 @@ class ZabLeaderRoleTest {
    * soon as a follower has applied that transaction, and the leader must know the session by then.
    */
   @Test
-  void appliesEarlierCommitsBeforePersistingNewConfig() {
+  void leaderAppliesTransactionsPrecedingReconfigBeforeWritingNewConfig() {
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
     Reconfig.Request removeServer = new Reconfig.Request(null, "1", null, -1);

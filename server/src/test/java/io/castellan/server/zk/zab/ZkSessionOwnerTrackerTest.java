@@ -14,8 +14,8 @@ final class ZkSessionOwnerTrackerTest {
   private final Set<Long> global = new HashSet<>();
 
   /**
-   * The tracker under test. Its stub accepts every session, like a leader with local sessions
-   * enabled, which assumes that an unknown session is local to another server.
+   * The tracker under test. It wraps a stub that accepts every session. A real leader behaves that
+   * way when local sessions are enabled, because an unknown session may be local to another server.
    */
   private final ZkSessionOwnerTracker owners =
       new ZkSessionOwnerTracker(

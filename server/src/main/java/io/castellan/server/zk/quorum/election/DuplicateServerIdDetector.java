@@ -41,7 +41,7 @@ public final class DuplicateServerIdDetector {
   /**
    * Records the host from which a server ID has connected.
    *
-   * @return an error message to log, or null
+   * @return an error message to log if two hosts appear to be using this server ID, otherwise null
    */
   public @Nullable String onConnected(long serverId, String host, long nowMs) {
     if (byServer.size() >= MAX_ENTRIES) {

@@ -112,7 +112,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   /**
-   * Rebinds the election port to new addresses. Called by a single thread that may block.
+   * Rebinds the election port to new addresses. This call may block, and must always be made from
+   * the same thread.
    *
    * @throws IOException if an address cannot be bound yet
    */
@@ -143,8 +144,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   /**
    * Resends an unanswered notification, and reconnects if the peer has been silent since an earlier
    * resend. After a network outage the peer may have dropped the connection, which TCP would take
-   * minutes to report. As in Apache ZooKeeper, both sides then use the new connection opened by the
-   * higher server ID. Called on the ensemble lane.
+   * minutes to report. As in Apache ZooKeeper, the connection that is kept is the one opened by the
+   * server with the higher ID. Called on the ensemble lane.
    */
   public void resend(long to, ElectionMessage message) {
     long nowMs = nowMs();

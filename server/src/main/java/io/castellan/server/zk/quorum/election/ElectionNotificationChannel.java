@@ -169,8 +169,8 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
 
   @Override
   protected void handlerRemoved0(ChannelHandlerContext context) {
-    // This handler is being removed, so disarm the timeout for the peer's initial message by
-    // marking that message as received.
+    // Set the flag so that the pending timeout for the peer's initial message does nothing after
+    // this handler is removed.
     helloReceived = true;
   }
 

@@ -5,10 +5,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a server with a higher ID that accepts this server's election connections but never
- * connects back. Such a peer connects to the wrong host, because its {@code server.N} line for this
- * server is wrong or another server uses this server's ID. Without a log message, this server would
- * stay LOOKING with no explanation. Owned by the ensemble lane.
+ * Detects a peer with a higher ID that accepts this server's election connections but never
+ * connects back. Such a peer is connecting to the wrong host: either its {@code server.N} line for
+ * this server is wrong, or another server uses this server's ID. The problem is logged, because
+ * this server would otherwise stay LOOKING with no explanation. Owned by the ensemble lane.
  */
 final class OneWayElectionConnectionDetector {
   /**
@@ -17,14 +17,14 @@ final class OneWayElectionConnectionDetector {
    */
   static final int TIMEOUT_MS = 10_000;
 
-  /** The minimum interval between reports about the same server. */
+  /** The minimum interval between error log messages about the same server. */
   static final int REPORT_INTERVAL_MS = 60_000;
 
   private final long serverId;
 
   /**
-   * For each peer that has not yet opened the expected election connection to this server, the time
-   * at which the next error about that peer is due.
+   * The time at which to log the next error about each peer that is expected to connect back to
+   * this server's election port but has not done so.
    */
   private final Map<Long, Long> dueMs = new HashMap<>();
 

@@ -125,9 +125,9 @@ final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> 
   }
 
   /**
-   * The multiRead response. Each result is built only while it is written, so a queued response
-   * holds nothing but references into the tree. As in Apache ZooKeeper, an error response still
-   * contains the results of the operations before the error.
+   * The multiRead response. While it is queued it holds only references to znodes; each result
+   * record is built when the response is serialized. As in Apache ZooKeeper, an error response
+   * still contains the results of the operations before the error.
    */
   private record Results(KeeperError error, List<Lookup> lookups) implements ZkResponseBody {
     @Override

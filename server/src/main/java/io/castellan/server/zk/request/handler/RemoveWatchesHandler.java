@@ -12,7 +12,8 @@ final class RemoveWatchesHandler implements ZkReadRequestHandler<RemoveWatches.R
   @Override
   public RemoveWatches.Request decode(JuteReader reader) {
     RemoveWatches.Request request = RemoveWatches.Request.read(reader);
-    // This call throws for an unknown watcher type, so that the request fails as a decoding error.
+    // Validate the watcher type. fromCode() throws for an unknown type, so the request fails as a
+    // decoding error.
     ZkWatcherType.fromCode(request.type());
     return request;
   }

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * Handles setWatches (101) and setWatches2 (105), which restore watches after a reconnect and send
  * the events that the client missed.
  *
- * <p>Apache ZooKeeper processes the request in order and stops with a marshalling error at a null
- * vector or at a null path for a one-time watch. The watches before that point stay set.
+ * <p>As in Apache ZooKeeper, the watches are restored in request order. Processing stops with a
+ * marshalling error at a null path list, or at a null path of a one-time watch. Watches restored
+ * before the error stay set.
  */
 final class SetWatchesHandler implements ZkReadRequestHandler<SetWatchesHandler.Request> {
   /** The path lists (Jute vectors) of a setWatches request, in wire order. */

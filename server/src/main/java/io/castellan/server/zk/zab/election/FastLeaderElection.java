@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One server's side of fast leader election, as a state machine that is reused for successive
- * elections. {@link #lookForLeader} starts an election and must be called first; an output with a
- * result ends it. Owned by the ensemble lane.
+ * elections. {@link #lookForLeader} starts an election and must be called first. The election ends
+ * when a method returns an output that contains a result. Owned by the ensemble lane.
  *
- * <p>Outgoing notifications are returned as values. The driver calls {@link #onTimer} at {@link
- * #deadlineMs}. The driver also compares the configs carried by notifications, and restarts the
- * election with a new {@link FastLeaderElectionCandidate} when a newer config lists different
- * servers.
+ * <p>Outgoing notifications are returned as values. The caller must call {@link #onTimer} at {@link
+ * #deadlineMs}. The caller also checks the config in each notification. If a newer config lists
+ * different servers, the caller restarts the election with a new {@link
+ * FastLeaderElectionCandidate}.
  */
 public final class FastLeaderElection {
   /** The deadline value when no timer is pending. */
@@ -39,9 +39,9 @@ public final class FastLeaderElection {
   private final Set<Long> unreachable = new HashSet<>();
 
   /**
-   * Reachable servers that do not vote, because they are voters only in a proposed config that they
-   * have not seen yet. The election does not wait for them: they will follow whichever leader is
-   * elected, and their ACKs will then count.
+   * Servers that the proposed config makes voters, but that do not vote because they have not seen
+   * that config yet. The election does not wait for their votes. They will follow whichever leader
+   * is elected, and their ACKs will then count.
    */
   private final Set<Long> nonVoting = new HashSet<>();
 
@@ -121,8 +121,8 @@ public final class FastLeaderElection {
   }
 
   /**
-   * Updates the vote with the established leader's epoch, so that late servers receive the same
-   * result from every member of the quorum.
+   * Stores the established leader's epoch in this server's vote. A server that joins later then
+   * receives the same epoch from every member of the quorum.
    */
   public void onEpochEstablished(long epoch) {
     if (state != PeerState.LOOKING) {
@@ -207,9 +207,9 @@ public final class FastLeaderElection {
   }
 
   /**
-   * Returns whether the sender is LOOKING in this round with a worse vote than this server's, which
-   * means that it has not received this server's vote. Such notifications must not postpone this
-   * server's resend timer, or a sender that keeps resending would never receive the better vote.
+   * Returns whether the sender is LOOKING in this round with a worse vote than this server's. Such
+   * a sender has not received this server's vote. Its notifications must not postpone this server's
+   * resend timer, or this server might never resend the better vote.
    */
   private boolean isBehind(ElectionMessage message) {
     return message.state() == PeerState.LOOKING

@@ -5,12 +5,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Suppresses rapid identical responses to election notifications from non-voters.
+ * Rate-limits identical election responses to a non-voter.
  *
- * <p>This breaks a message loop that can occur while a server is being added to the config files. A
- * is in round 5 and regards B as a voter; B is in round 3 and does not know A. A notifies B, and B
- * responds. A sees that B is behind and notifies it again. B does not adopt a non-voter's round and
- * responds again, endlessly and at network speed.
+ * <p>This breaks a message loop that can occur while a server is being added to the config files.
+ * Suppose that server A is in round 5 and regards B as a voter, while B is in round 3 and does not
+ * have A in its config. A notifies B, and B responds with round 3. A sees that B is behind and
+ * notifies it again. B never adopts a non-voter's round, so the exchange would repeat endlessly at
+ * network speed.
  */
 final class NonVoterElectionReplyThrottle {
   /**
@@ -20,8 +21,8 @@ final class NonVoterElectionReplyThrottle {
   private static final long REPEAT_AFTER_MS = 50;
 
   /**
-   * The maximum number of non-voters for which the last election response sent to them is
-   * remembered. The limit keeps peers with arbitrary server IDs from exhausting memory.
+   * The maximum number of entries in the map that holds the last election response sent to each
+   * non-voter. The limit keeps peers with arbitrary server IDs from exhausting memory.
    */
   private static final int MAX_ENTRIES = 256;
 

@@ -10,14 +10,14 @@
  * voted for it, because no server votes for a log older than its own. Two servers can be elected at
  * once when messages are slow; Zab's discovery phase ensures that only one of them leads.
  *
- * <p>Surprising decisions: votes of the current round are kept although their senders may have
- * changed them, because a sender announces each change. A server at zxid -1 has lost its data, so
- * it neither counts votes nor is counted. Votes of servers that are no longer LOOKING are compared
+ * <p>Within a round, a received vote stays valid until its sender replaces it, because a server
+ * announces every change of its vote. A server at zxid -1 has lost its data, so it does not count
+ * votes and its own vote is not counted. Votes of servers that are no longer LOOKING are compared
  * without the zxid, because a serving leader's zxid advances.
  *
- * <p>Rejected alternative: persisting the round. A restarted server begins at round 1 and adopts
- * the others' round from the first message, as Apache ZooKeeper does, which keeps mixed ensembles
- * compatible.
+ * <p>The election round is deliberately not persisted. A restarted server begins at round 1 and
+ * adopts the other servers' round from the first message. Apache ZooKeeper does the same, so mixed
+ * ensembles stay compatible.
  */
 @NullMarked
 package io.castellan.server.zk.zab.election;

@@ -31,12 +31,12 @@ public final class JointQuorumVerifier {
     return new JointQuorumVerifier(List.of(current, next));
   }
 
-  /** Returns the servers that vote in either config. */
+  /** Returns the servers that are voters in the active config or in the proposed config. */
   public Set<Long> voters() {
     return voters;
   }
 
-  /** Returns whether the server votes in either config. */
+  /** Returns whether the server is a voter in the active config or in the proposed config. */
   public boolean isVoter(long serverId) {
     return voters.contains(serverId);
   }
@@ -51,10 +51,10 @@ public final class JointQuorumVerifier {
   }
 
   /**
-   * Returns the higher of the server's weights in the active and the proposed config, or 0 if the
-   * server may not be elected. A server with a weight only in the proposed config must be
-   * electable, because it may be the only server that has every transaction committed under that
-   * config.
+   * Returns the higher of the server's weights in the active and the proposed config, or 0 if it is
+   * not a voter in the active config. A voter whose weight is non-zero only in the proposed config
+   * must still be electable. It may be the only server that has every transaction committed under
+   * that config.
    */
   public long weight(long serverId) {
     return mayLead(serverId)
@@ -64,10 +64,13 @@ public final class JointQuorumVerifier {
 
   /**
    * Returns whether the servers form a quorum of the active config, ignoring any proposed config.
-   * Such a quorum is enough for a server to join an established leader. If the proposed config had
-   * been committed, a quorum of the active config would have known that config and used it to elect
-   * the leader. Requiring a quorum of both configs would leave a server waiting forever if no other
-   * server had seen the proposed config.
+   *
+   * <p>Such a quorum is enough for a server to join an established leader. Had the proposed config
+   * been committed, a quorum of the active config would know it, so the leader would have been
+   * elected under it.
+   *
+   * <p>Requiring a quorum of both configs could block the joining server forever, when it is the
+   * only server that has seen the proposed config.
    */
   public boolean isCurrentQuorum(Set<Long> serverIds) {
     return verifiers.get(0).isQuorum(serverIds);

@@ -51,7 +51,8 @@ public record ReconfigResult(KeeperError error, @Nullable Membership membership)
       } else if (last.groups().isEmpty()) {
         next = applyIncremental(last, request).at(version);
       } else {
-        // an incremental reconfig cannot assign groups
+        // The config uses hierarchical quorum groups. Reject the incremental reconfig, because it
+        // cannot assign servers to groups.
         return rejected(KeeperError.BAD_ARGUMENTS);
       }
     } catch (ConfigException e) {

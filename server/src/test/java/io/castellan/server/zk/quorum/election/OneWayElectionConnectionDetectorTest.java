@@ -9,7 +9,7 @@ class OneWayElectionConnectionDetectorTest {
   private final OneWayElectionConnectionDetector detector = new OneWayElectionConnectionDetector(1);
 
   @Test
-  void logsPeerThatNeverConnectsBackOncePerMinute() {
+  void logsErrorOncePerMinuteWhilePeerWithHigherIdDoesNotConnectBack() {
     String expected =
         "Server 3 accepts election connections but does not connect back. Check that server.1 in"
             + " its config resolves to this host, and that no other server has myid 1";

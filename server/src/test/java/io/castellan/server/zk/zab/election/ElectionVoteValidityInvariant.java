@@ -6,9 +6,7 @@ import io.castellan.server.simulation.SimulationInvariant;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.List;
 
-/**
- * Invariant: every vote names a server together with an epoch and zxid that this server really had.
- */
+/** Invariant: the epoch and zxid in every vote are ones that the proposed leader really had. */
 record ElectionVoteValidityInvariant(
     List<SimulatedElectionPeer> servers, SimulatedElectionVoteRecorder recorder)
     implements SimulationInvariant {

@@ -63,7 +63,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void betterVoteDuringFinalizeWaitReplacesAgreedVote() {
+  void betterVoteArrivingDuringFinalizeWaitChangesElectedLeader() {
     FastLeaderElection election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     assertEquals(NOW_MS + 200, election.deadlineMs());
@@ -91,7 +91,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void electedLeaderGivesUpIfItLosesVotesBeforeEstablishingEpoch() {
+  void electedLeaderAbandonsLeadershipIfVotersSwitchBeforeItsEpochIsEstablished() {
     FastLeaderElection election = looking(2, 3);
     election.onMessage(1, vote(2, 1), NOW_MS);
     election.onUnreachable(3, NOW_MS);

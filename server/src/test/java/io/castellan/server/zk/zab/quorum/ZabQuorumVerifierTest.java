@@ -68,8 +68,8 @@ class ZabQuorumVerifierTest {
         }
       }
       boolean quorum = castellan.isQuorum(set);
-      // Remove the server that is not in the config, because Apache ZooKeeper's verifier would
-      // count it and relies on its callers to filter it out.
+      // Remove the unknown server ID before asking Apache ZooKeeper's verifier. That verifier
+      // expects only configured servers and would count the unknown ID toward a quorum.
       set.remove((long) UNKNOWN_SERVER);
       assertEquals(apache.containsQuorum(set), quorum, "seed " + seed + " " + set);
       if (quorum) {
