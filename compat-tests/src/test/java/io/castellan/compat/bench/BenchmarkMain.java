@@ -86,9 +86,10 @@ public final class BenchmarkMain {
   }
 
   /**
-   * Runs {@code bin/castellan build} before any measurement, so that building the server and its
-   * class archive is not timed, and makes the harness start Castellan with that script. Does
-   * nothing if {@code castellan.command} is already set.
+   * Runs {@code bin/castellan build}, so that building the server and its class data sharing
+   * archive is not part of any measurement. It then sets {@code castellan.command}, which makes the
+   * test harness start Castellan with {@code bin/castellan}. Does nothing if that system property
+   * is already set.
    */
   private static void buildAndUseScript() {
     if (System.getProperty("castellan.command") != null) {

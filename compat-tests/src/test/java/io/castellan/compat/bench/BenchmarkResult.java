@@ -13,11 +13,17 @@ import java.util.Locale;
  */
 record BenchmarkResult(
     String label, double apache, double castellan, double goal, GoalType goalType) {
-  /** Determines how a result is compared with its goal. */
+  /** Determines how a benchmark result is compared with the benchmark's target. */
   enum GoalType {
-    /** The ratio Castellan / Apache must not exceed the goal. */
+    /**
+     * The value measured for Castellan, divided by the value measured for Apache, must not exceed
+     * the benchmark's target.
+     */
     RATIO_AT_MOST,
-    /** The ratio Castellan / Apache must be at least the goal. */
+    /**
+     * The value measured for Castellan, divided by the value measured for Apache, must be at least
+     * the benchmark's target.
+     */
     RATIO_AT_LEAST,
     /**
      * The value measured for Castellan must not exceed the benchmark's target, regardless of the

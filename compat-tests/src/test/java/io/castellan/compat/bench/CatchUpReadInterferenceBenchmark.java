@@ -27,16 +27,15 @@ import java.util.stream.Stream;
  * Measures how a cold reader affects the latency of a consumer at the log end. A cold reader is a
  * consumer that reads an uncached log from the beginning at full speed.
  *
- * <p>One client produces and consumes at the log end throughout. Each round evicts the log from the
- * page cache, measures that client alone for a few seconds, and then measures it for the same
- * duration while the cold reader runs. The medians over the rounds are compared, and the worst
- * round is also reported.
+ * <p>A measuring client produces and consumes at the log end throughout. Each round first evicts
+ * the log from the page cache. It then measures that client's latency for a few seconds without the
+ * cold reader, and equally long with it. The report shows the medians over the rounds and the worst
+ * round.
  *
- * <p>In production the cold reader would run on another machine. In the final rounds, which decide
- * whether the benchmark meets its target, the cold reader is therefore pinned to its own CPU. In
- * earlier rounds all processes share all CPUs. Those rounds mostly measure the machine rather than
- * the server: even a plain {@code dd} from disk can stall a virtual machine with a CPU quota for
- * milliseconds.
+ * <p>The final rounds decide whether the benchmark meets its target. In them, the cold reader is
+ * pinned to its own CPU, because in production it would run on another machine. In earlier rounds,
+ * all processes share all CPUs. Their results say little about the server, because any disk read
+ * can stall a virtual machine with a CPU quota for milliseconds.
  */
 final class CatchUpReadInterferenceBenchmark {
   private static final String TOPIC = "cold";
@@ -210,7 +209,7 @@ final class CatchUpReadInterferenceBenchmark {
   }
 
   /**
-   * Computes the results of one round.
+   * Computes the latency and throughput results of one benchmark round.
    *
    * @param readerLine a line of output from {@link MeasureConsumerCatchUpReads}
    */

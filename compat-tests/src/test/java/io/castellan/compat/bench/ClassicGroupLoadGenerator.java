@@ -15,9 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Simulates the members of a classic group, each on its own connection. One thread drives all of
- * them. It encodes requests before and decodes responses after the timed section, so that the
- * rebalance time reflects the coordinator.
+ * Simulates the members of a classic consumer group from one thread, with one connection per
+ * member. Encoding requests and decoding responses is not timed, so that the measured rebalance
+ * time depends on the coordinator and not on this client.
  */
 final class ClassicGroupLoadGenerator implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

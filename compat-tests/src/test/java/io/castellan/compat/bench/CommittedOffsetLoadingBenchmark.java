@@ -29,10 +29,10 @@ final class CommittedOffsetLoadingBenchmark {
   private static final List<String> CLEANER_DISABLED = List.of("log.cleaner.enable=false");
 
   /**
-   * The time to wait between the last offset commit and killing the broker. The wait lets Castellan
-   * checkpoint its group coordinator state, which it does a minute after that state has grown. A
-   * production broker would normally have such a checkpoint, because it accumulates commits much
-   * more slowly than this benchmark.
+   * The time to wait between the last offset commit and killing the broker. Castellan checkpoints
+   * its group coordinator state a minute after that state has grown, so the wait ensures that a
+   * checkpoint exists. This is realistic: a production broker receives its commits over a much
+   * longer time and would normally have a checkpoint.
    */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
 
@@ -44,8 +44,9 @@ final class CommittedOffsetLoadingBenchmark {
 
   /**
    * Measures how long the group coordinator takes to load a million distinct offsets, and to load
-   * millions of commits to a few offsets. To count only the loading, each result subtracts the
-   * restart time of a broker that has the same groups but few committed offsets.
+   * millions of commits to a few offsets. To exclude the rest of the broker's startup, the
+   * benchmark subtracts a baseline: the restart time with the same groups but only a few committed
+   * offsets.
    */
   void run(Consumer<BenchmarkResult> rows) {
     rows.accept(
@@ -121,8 +122,8 @@ final class CommittedOffsetLoadingBenchmark {
    * Restarts the servers several times, and returns the shortest time in seconds from process start
    * until every group can fetch a committed offset.
    *
-   * @param stopServers called after each measurement. To test a crash, it kills the servers. To
-   *     test a clean shutdown, it does nothing
+   * @param stopServers an action that runs after each measurement. It either kills the servers to
+   *     simulate a crash, or does nothing so that they are then shut down cleanly
    */
   private double restartSeconds(
       Path directory,

@@ -20,9 +20,10 @@ final class DiskFsyncLatencyBenchmark {
   private DiskFsyncLatencyBenchmark() {}
 
   /**
-   * Returns the p99.9 latency in microseconds, measured from each write's scheduled time.
+   * Writes to a preallocated file and fsyncs it at a fixed rate. Returns the p99.9 latency in
+   * microseconds, measured from each write's scheduled time.
    *
-   * @param rate writes per second, into a preallocated file
+   * @param rate writes per second
    */
   static double p999(TempServerDirectories workspace, int rate, int seconds) {
     Path file = workspace.directory("forces").resolve("written");

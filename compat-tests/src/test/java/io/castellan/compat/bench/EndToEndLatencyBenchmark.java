@@ -26,8 +26,8 @@ final class EndToEndLatencyBenchmark {
   private final BenchmarkLoadGenerator loadGenerator;
 
   /**
-   * The tail latencies of one server, each the median over several benchmark rounds. The median is
-   * used instead of the best round, so that the server's own pauses are included.
+   * The tail latencies of one server. Each is the median over several benchmark rounds, because
+   * taking the best round would hide the server's pauses.
    *
    * @param machineP99Micros the p99 of a {@link LoopbackLatencyBenchmark} run immediately
    *     afterwards

@@ -88,7 +88,10 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
     }
   }
 
-  /** Runs several single-consumer groups, each of which commits offsets sequentially. */
+  /**
+   * Generates offset commit load from several consumer groups. Each group has one consumer, which
+   * commits synchronously in a loop.
+   */
   private void commit(BenchmarkTarget target) {
     loadGenerator.runKafkaClient(
         MeasureOffsetCommitRate.class,

@@ -15,10 +15,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Measures the latency that the machine alone adds to a record. It has the same thread handoffs as
- * Kafka's clients (application, sender, server, consumer), but the server only copies between
- * sockets, with no protocol or file I/O. On a virtual machine, where an idle CPU can take
- * milliseconds to wake, this can be a large part of a broker's tail latency.
+ * Measures the baseline latency of this machine, without a broker. Each record passes through as
+ * many threads as with Kafka (application, sender, server, consumer), but the server only copies
+ * bytes between sockets. On a virtual machine, an idle CPU can take milliseconds to wake, so this
+ * baseline can be a large part of a broker's tail latency.
  */
 final class LoopbackLatencyBenchmark {
   private static final int READ_TIMEOUT_MS = 60_000;

@@ -67,7 +67,10 @@ final class ZkEnsembleBenchmark {
       double p999OfDisk,
       double p999DuringSnapshots) {}
 
-  /** Measures throughput, CPU cost and write latency of both ensembles. */
+  /**
+   * Measures the throughput, CPU cost and write latency of an Apache ZooKeeper ensemble and of a
+   * Castellan ensemble.
+   */
   void measureUnderLoad(Consumer<BenchmarkResult> rows) {
     Measurements apache = measure(true);
     Measurements castellan = measure(false);

@@ -11,9 +11,9 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.RecordMetadata;
 
 /**
- * Writes deterministic batches of several sizes to each topic, using one producer per batch so that
- * closing it sends the batch whole. Arguments: {@code BOOTSTRAP RELEASE TIMESTAMP TOPIC=CODEC…}. It
- * runs with every client library from 0.8.2 on.
+ * Writes deterministic batches of several sizes to each topic. Each batch gets its own producer,
+ * and closing that producer sends all of its records as one batch. Arguments: {@code BOOTSTRAP
+ * RELEASE TIMESTAMP TOPIC=CODEC…}. The program runs with every client library from 0.8.2 on.
  */
 public final class DeterministicBatchProducer {
   /**

@@ -10,12 +10,12 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * Creates a 100-byte znode, reads or writes it, and prints the p50, p99 and p99.9 latency in
- * microseconds. Arguments: {@code CONNECT get|set OPERATIONS RATE NODE}. Operations are sequential
- * if {@code RATE} is 0. Otherwise they are sent on a fixed schedule, and latency is measured from
- * the scheduled time.
+ * Creates a 100-byte znode, reads or writes it repeatedly, and prints the p50, p99 and p99.9
+ * latency in microseconds. Arguments: {@code CONNECT get|set OPERATIONS RATE NODE}.
  *
- * <p>With a rate, a five-second warm-up of this client is not counted.
+ * <p>If {@code RATE} is 0, each operation is sent when the previous one completes. Otherwise,
+ * operations are sent on a fixed schedule after an unmeasured five-second warm-up, and latency is
+ * measured from the scheduled time.
  */
 public final class MeasureZnodeLatency {
   private static final byte[] DATA = new byte[100];

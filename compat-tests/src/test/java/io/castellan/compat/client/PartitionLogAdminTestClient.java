@@ -101,7 +101,10 @@ public final class PartitionLogAdminTestClient {
     }
   }
 
-  /** Creates the topics whose segment files are compared. */
+  /**
+   * Creates and fills the topics whose segment files the test compares between Apache Kafka and
+   * Castellan.
+   */
   private void createTopicsForFileComparison() throws Exception {
     for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
       String topic = "files-" + codec;

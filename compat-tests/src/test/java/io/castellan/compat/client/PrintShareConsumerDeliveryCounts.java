@@ -128,7 +128,7 @@ public final class PrintShareConsumerDeliveryCounts implements AutoCloseable {
     producer.flush();
   }
 
-  /** Chooses how to acknowledge a record. */
+  /** Chooses whether a share consumer accepts, releases, rejects or renews a record. */
   private interface AckPolicy {
     AcknowledgeType of(
         KafkaShareConsumer<String, String> consumer, ConsumerRecord<?, String> record);

@@ -19,7 +19,10 @@ public final class PrintStreamsWordCounts {
 
   private PrintStreamsWordCounts() {}
 
-  /** Exits once it has at least {@code COUNT} records and has reached the end of the topic. */
+  /**
+   * Prints the word count records, and exits once it has read at least {@code COUNT} of them and
+   * has reached the end of the topic.
+   */
   public static void main(String[] args) {
     int expected = Integer.parseInt(args[2]);
     long deadline = System.nanoTime() + TIMEOUT_NANOS;

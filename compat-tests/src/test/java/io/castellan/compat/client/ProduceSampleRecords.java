@@ -12,12 +12,13 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.header.internals.RecordHeader;
 
 /**
- * Writes {@code COUNT} records to each topic, with a key and, if the client library supports them,
- * an increasing timestamp and a header. Arguments: {@code BOOTSTRAP RELEASE COUNT TIMESTAMP
- * TOPIC=CODEC…}.
+ * Writes {@code COUNT} keyed records to each topic. The records also have increasing timestamps and
+ * a header if the Kafka client library supports those. Arguments: {@code BOOTSTRAP RELEASE COUNT
+ * TIMESTAMP TOPIC=CODEC…}.
  *
- * <p>It runs with every client library from 0.8.2 on. Missing features are detected by linkage
- * errors, so each record variant is built in a separate class.
+ * <p>The program runs with every client library from 0.8.2 on. The code that uses timestamps or
+ * headers is in separate classes, so that the program can catch the linkage error that an older
+ * library causes.
  */
 public final class ProduceSampleRecords {
   private ProduceSampleRecords() {}

@@ -21,8 +21,8 @@ public final class ProduceUntilKilled {
   private ProduceUntilKilled() {}
 
   /**
-   * Produces until this program has killed the broker, processes the responses that already
-   * arrived, and exits.
+   * Produces records and kills the broker after the given number of acknowledgements. It then
+   * processes the responses that already arrived, and exits.
    *
    * @throws Exception if a send fails before the broker is killed
    */

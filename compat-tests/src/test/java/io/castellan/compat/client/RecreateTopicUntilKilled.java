@@ -27,8 +27,10 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
  * Repeats five steps: create a single-partition topic, produce to it, delete its first records,
  * produce more, and delete the topic. The program kills process {@code PID} during or just after
  * step number {@code COUNT}. It then prints {@code partition offset value} for every acknowledged
- * record that it did not ask to delete. Each value starts with {@code RUN}, the topic's incarnation
- * number and a dash. Arguments: {@code BOOTSTRAP TOPIC PID COUNT RUN}.
+ * record that must still exist. Arguments: {@code BOOTSTRAP TOPIC PID COUNT RUN}.
+ *
+ * <p>Each record value starts with {@code RUN}, then a number that changes whenever the topic is
+ * re-created, and then a dash.
  */
 public final class RecreateTopicUntilKilled {
   private static final int RECORDS = 10;

@@ -65,8 +65,8 @@ public final class TransactionalTopicCopier {
   }
 
   /**
-   * Copies records until all are copied. Throws on any error after which the producer and consumer
-   * must be recreated.
+   * Copies the remaining records from the source topic to the destination topic. If this method
+   * throws, the caller must create a new producer and consumer before it retries.
    */
   private boolean run() {
     Map<String, String> producerConfig =

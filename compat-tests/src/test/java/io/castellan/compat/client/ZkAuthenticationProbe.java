@@ -19,11 +19,13 @@ import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Authenticates to ZooKeeper with every addauth scheme, or with SASL using a JAAS section, and
- * prints {@code "> step"} followed by each result. Arguments: {@code CONNECT ROOT JAAS [SECTION]}.
- * For Kerberos, the JAAS file's directory holds {@code krb5.conf} and a {@code principal} file with
- * the server's principal. Each run makes only one SASL login, because a 3.4 client logs in only
- * once.
+ * A test client that authenticates to ZooKeeper, either with every addauth scheme or with SASL. It
+ * prints the name of each step after {@code "> "}, followed by the step's result. Arguments: {@code
+ * CONNECT ROOT JAAS [SECTION]}, where {@code SECTION} is the JAAS section for the SASL login.
+ *
+ * <p>For Kerberos, the JAAS file's directory must contain {@code krb5.conf} and a file named {@code
+ * principal} with the server's principal. Each run makes only one SASL login, because a ZooKeeper
+ * 3.4 client logs in only once.
  */
 public final class ZkAuthenticationProbe {
   private static final long WAIT_SECONDS = 10;

@@ -8,9 +8,10 @@ import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * Creates the ephemeral znode {@code /mine}, watches {@code /watched}, creates {@code /ready} and
- * waits for the watch. Prints {@code kept} if it still has the same session and still owns {@code
- * /mine}. Argument: {@code CONNECT}.
+ * A test client that checks whether its ZooKeeper session survives a failure. It creates the
+ * ephemeral znode {@code /mine}, sets a watch on {@code /watched}, and creates {@code /ready} to
+ * signal the test. When the watch fires, the client prints {@code kept} if its session id is
+ * unchanged and it still owns {@code /mine}. Argument: {@code CONNECT}.
  */
 public final class ZkSessionRetentionTestClient {
   private static final int TIMEOUT_SECONDS = 60;

@@ -14,9 +14,11 @@ import org.apache.zookeeper.ZooKeeper;
 
 /**
  * Generates ZooKeeper load from four sessions spread over the servers, and prints the operations
- * per second. Arguments: {@code CONNECT get|set|create OPERATIONS RATE ROOT}. It reads or
- * overwrites one 100-byte znode, or creates new ones under {@code ROOT}. It sends {@code RATE}
- * operations per second or, if that is 0, keeps 50 in flight per session.
+ * per second. Arguments: {@code CONNECT get|set|create OPERATIONS RATE ROOT}.
+ *
+ * <p>{@code get} and {@code set} use a single 100-byte znode, and {@code create} adds znodes under
+ * {@code ROOT}. The program sends {@code RATE} operations per second. If {@code RATE} is 0, it
+ * keeps 50 operations in flight per session instead.
  */
 public final class ZnodeLoadGenerator {
   private static final int SESSIONS = 4;

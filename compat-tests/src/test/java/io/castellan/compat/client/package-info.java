@@ -1,11 +1,11 @@
 /**
- * Small client programs for tasks that no Apache tool performs, such as filling a server, listing
- * its contents, or loading it while it is killed.
+ * Small client programs for test tasks that no Apache tool performs, such as filling a server with
+ * data, listing its contents, or sending it requests while it is being killed.
  *
- * <p>They are main classes that run in a tool host JVM on the client library of an Apache release.
- * They take their input from arguments and report to the test on standard output, one fact per
- * line. They are compiled against one release and run with several, so they use only the API that
- * all of those share.
+ * <p>Each program is a main class that runs in a separate JVM with the client library of an Apache
+ * release. It takes its input from arguments and prints its results to standard output, one per
+ * line. The programs are compiled against one release but run with several, so they use only the
+ * API that all of those releases share.
  */
 @NullMarked
 package io.castellan.compat.client;

@@ -16,11 +16,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the tools of one Apache release, one at a time, in a shared JVM.
+ * Runs the command-line tools of one Apache release, one at a time, in a shared JVM.
  *
- * <p>The JVM starts on the first run and restarts after a run that hangs. It relies on JDK 17's
- * security manager to survive a tool's call to {@code System.exit}. The Apache releases also need a
- * JDK of about that age.
+ * <p>The JVM starts on the first run and restarts after a run that hangs. It uses a security
+ * manager to survive a tool's call to {@code System.exit}, so it needs a JDK that still has one,
+ * such as JDK 17.
  */
 public final class ApacheCliToolRunner implements AutoCloseable {
   private static final Duration TOOL_TIMEOUT = Await.scaledTimeout(60);

@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A copy of the {@code bin/} scripts in a separate directory, next to a simulated build output that
- * points to the classes under test. The scripts then run without Maven and keep their state in that
- * directory.
+ * A temporary Castellan installation for testing the {@code bin/} scripts. It contains copies of
+ * the scripts and a fake build output that points to the classes under test. The scripts therefore
+ * run without Maven and write their files only inside this installation.
  */
 public final class BinScriptsFixture {
   private static final String BUILD = "tested";

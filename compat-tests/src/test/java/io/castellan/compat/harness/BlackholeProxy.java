@@ -22,7 +22,7 @@ public final class BlackholeProxy implements AutoCloseable {
   private static final long CONNECT_RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long CONNECT_RETRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** Observes the bytes that one connection sends to the target. */
+  /** Observes the bytes that one client connection sends through the proxy to the server. */
   @FunctionalInterface
   interface TrafficListener {
     /**
@@ -71,7 +71,10 @@ public final class BlackholeProxy implements AutoCloseable {
     dropResponses = true;
   }
 
-  /** Starts dropping traffic from the target. The target still receives everything sent to it. */
+  /**
+   * Starts dropping the data that the proxied server sends to its clients. The server still
+   * receives their requests.
+   */
   public void dropResponses() {
     dropResponses = true;
   }

@@ -13,12 +13,13 @@ import java.util.Map;
 /**
  * Starts Castellan from config files and a command line, as users do.
  *
- * <p>By default it runs from the class path that the build wrote. If the {@code castellan.command}
- * system property names a script ({@code bin/castellan}), that script is used instead, with its
- * class-data archive and its own JVM options in place of {@link
- * JavaCommandBuilder#LIGHTWEIGHT_OPTIONS}. With {@code castellan.subject=stock}, Apache ZooKeeper
- * 3.9.6 or Apache Kafka 3.4.1 is started instead, to check that a test's expectations hold for the
- * Apache servers.
+ * <p>By default, Castellan runs from the class path of the build. If the {@code castellan.command}
+ * system property names a start script ({@code bin/castellan}), that script is run instead. The
+ * script uses its class data sharing archive and its own JVM options, not {@link
+ * JavaCommandBuilder#LIGHTWEIGHT_OPTIONS}.
+ *
+ * <p>With {@code castellan.subject=stock}, this class starts Apache ZooKeeper 3.9.6 or Apache Kafka
+ * 3.4.1 instead of Castellan. That checks that a test also passes on the Apache servers.
  */
 public final class CastellanProcessLauncher {
   static final String MAIN_CLASS = "io.castellan.server.Castellan";
@@ -161,7 +162,7 @@ public final class CastellanProcessLauncher {
     return start(classPath(), directory, ready, jvmOptions, commandLine);
   }
 
-  /** Runs the main class from the given class path. */
+  /** Starts Castellan's main class in a new JVM with the given class path. */
   static ServerProcess start(
       String classPath,
       Path directory,

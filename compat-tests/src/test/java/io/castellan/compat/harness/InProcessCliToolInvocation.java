@@ -20,12 +20,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one tool inside the {@link ApacheToolWorkerMain} with the lifecycle of a separate JVM. The
- * tool ends when its last non-daemon thread ends or a thread calls exit, and its shutdown hooks
- * then run.
+ * Runs one command-line tool inside the {@link ApacheToolWorkerMain} JVM, as if the tool had its
+ * own JVM. The tool ends when its last non-daemon thread ends or one of its threads calls exit. Its
+ * shutdown hooks then run.
  *
- * <p>A tool's threads are identified by their thread group. Its class loader's parent is the
- * platform class loader, so the harness is not visible to it.
+ * <p>Each tool has its own thread group, which identifies its threads. It also has its own class
+ * loader, which cannot see the test harness classes.
  */
 final class InProcessCliToolInvocation {
   private static final long HOOK_TIMEOUT_MS = 10_000;
@@ -215,8 +215,9 @@ final class InProcessCliToolInvocation {
   }
 
   /**
-   * A standard input for a tool that delivers one line per read call. The next read call then shows
-   * that the tool has finished processing the previous line.
+   * An input stream that serves as a tool's standard input and returns at most one line per read
+   * call. When the tool asks for the next line, it has therefore finished processing the previous
+   * one.
    */
   private final class LineByLineInput extends InputStream {
     private final Iterator<String> lines;

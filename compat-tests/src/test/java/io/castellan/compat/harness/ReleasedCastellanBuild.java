@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * A released version of Castellan, compiled from this repository's Git history into {@code target/}
  * on first use. It runs on the current versions of the third-party libraries.
  *
- * <p>A test that needs it is skipped where the history is missing (a source archive or a shallow
- * clone), except in CI, where it fails.
+ * <p>A source archive or a shallow clone lacks the Git history. Tests that need a released version
+ * then fail in CI and are skipped elsewhere.
  */
 public record ReleasedCastellanBuild(String commit) {
   /** Castellan's first release, which writes on-disk format version 1. */

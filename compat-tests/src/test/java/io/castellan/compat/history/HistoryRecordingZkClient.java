@@ -14,8 +14,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A ZooKeeper client that reads and writes shared znodes and creates its own, through any available
- * server, and records each operation. Owned by its thread until that thread ends.
+ * A ZooKeeper test client that records each of its operations. It reads and writes znodes that all
+ * clients share, and also creates new znodes. It connects to whichever server is available. Only
+ * the client's own thread may use it until that thread ends.
  */
 final class HistoryRecordingZkClient implements Runnable {
   private static final int TIMEOUT_MS = 4_000;

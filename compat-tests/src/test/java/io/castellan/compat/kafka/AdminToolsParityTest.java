@@ -67,7 +67,8 @@ class AdminToolsParityTest {
         "KAFKA_0_11_0_3",
         "KAFKA_1_1_1"
       })
-  void consumerGroupsToolOfOldReleasesMatchesApacheKafka(ApacheRelease release) {
+  void oldReleasesOfConsumerGroupsToolPrintSameOutputOnCastellanAndApacheKafka(
+      ApacheRelease release) {
     compare(
         release,
         recorder -> LegacyConsumerGroupsCliTestCases.run(recorder, WORKSPACE.directory("files")));

@@ -110,8 +110,8 @@ class ApacheBrokersOnCastellanZkTest {
     try {
       pair.awaitRegistered(other);
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-      // The broker pings at intervals of one third of the session timeout, so at least two thirds
-      // of the timeout remain when it is paused. The session may also expire late, because
+      // The session must expire no sooner than two thirds of its timeout after the pause, because
+      // the broker pings every third of the timeout. It may expire later than the timeout, because
       // ZooKeeper checks for expiry only once per tick.
       assertTrue(
           elapsed.compareTo(

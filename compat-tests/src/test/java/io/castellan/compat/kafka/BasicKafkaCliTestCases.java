@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Runs valid and invalid topic, console, group, config and performance commands on a single broker
- * with one release's tools.
+ * Runs one Kafka release's command-line tools against a single broker, with valid and invalid
+ * arguments. It covers the topic, consumer group and config tools, the console producer and
+ * consumer, and the performance tools.
  */
 final class BasicKafkaCliTestCases {
   private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");

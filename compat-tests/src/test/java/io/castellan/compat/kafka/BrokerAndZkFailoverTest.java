@@ -22,9 +22,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the common setup of three ZooKeeper servers and three brokers with a topic of three
- * replicas. While producers write, a partition leader is killed, another is shut down, and the
- * ZooKeeper leader is killed. The default build runs only {@link BrokerFailoverTest}, which uses
- * one ZooKeeper server.
+ * replicas. While producers write, the test kills one partition leader, shuts down another, and
+ * kills the ZooKeeper leader. The default build skips this test and relies on {@link
+ * BrokerFailoverTest}, which uses one ZooKeeper server.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")

@@ -60,8 +60,8 @@ class BrokerCrashDurabilityTest {
    */
   @Test
   void keepsEveryAcknowledgedRecordOfRecreatedTopic(@TempDir Path directory) {
-    // The test repeatedly deletes and re-creates one topic. Checkpoint log start offsets every
-    // second, so that most incarnations of the topic get a checkpoint.
+    // Checkpoint log start offsets every second. The test keeps deleting and re-creating its topic,
+    // and the topic should usually be checkpointed before it is deleted.
     List<String> brokerConfig = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
@@ -158,9 +158,10 @@ class BrokerCrashDurabilityTest {
   }
 
   /**
-   * Returns the part of a record's value that identifies the incarnation of the topic, which is
-   * repeatedly deleted and re-created. The input line has the form {@code partition offset
-   * run-1-topic-record}.
+   * Returns a record's value without its last component. The rest identifies the test round and the
+   * incarnation of the topic, which the test repeatedly deletes and re-creates.
+   *
+   * @param line a record, as {@code partition offset run-ROUND-INCARNATION-RECORD}
    */
   private static String topicIncarnation(String line) {
     return line.substring(line.lastIndexOf(' ') + 1, line.lastIndexOf('-'));

@@ -21,10 +21,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Sends every classic group request to a broker, both valid and invalid: with unknown member ids,
- * stale or future generations, unsupported protocols and empty group ids. It runs in rounds, each
- * with its own groups. Round n sends each request in version n, or in the nearest supported
- * version.
+ * Sends valid and invalid requests of every classic consumer group API to a broker. The invalid
+ * requests have unknown member ids, stale or future generations, unsupported protocols or empty
+ * group ids. The requests are repeated in rounds, each with new groups. Round n uses API version n,
+ * or the nearest supported version.
  */
 // NullAway is suppressed because a response is null only if the broker closes the connection, which
 // these test cases do not expect.
@@ -66,7 +66,7 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
         () -> ConsumerGroupHeartbeatParityTest.hasCoordinator(connections.get(0)));
   }
 
-  /** Returns the formatted table of responses. */
+  /** Returns the broker responses recorded so far, formatted as a table. */
   String transcript() {
     return table.toString();
   }

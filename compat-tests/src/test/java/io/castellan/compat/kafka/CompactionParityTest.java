@@ -131,7 +131,10 @@ class CompactionParityTest {
     return dump.stream().filter(line -> line.startsWith("  record")).count();
   }
 
-  /** Compacts the log, then returns its contents on disk followed by what a consumer reads. */
+  /**
+   * Compacts the log. Returns a text dump of the segment files, followed by the records that a
+   * consumer reads from the log.
+   */
   private static List<String> compactAndRead(
       BiFunction<Path, List<String>, ZkAndBrokerProcesses> start, Path directory)
       throws IOException {
@@ -208,7 +211,10 @@ class CompactionParityTest {
     }
   }
 
-  /** Returns every field that a consumer can observe, except the exact delete horizon. */
+  /**
+   * Returns the batches and records in a partition's segment files as text. It includes every field
+   * that a consumer can observe, except the value of the delete horizon.
+   */
   private static List<String> dump(Path partition) throws IOException {
     List<String> lines = new ArrayList<>();
     for (Path segment : segments(partition)) {

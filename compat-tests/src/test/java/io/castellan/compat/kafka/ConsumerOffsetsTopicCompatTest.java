@@ -29,9 +29,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Moves {@code __consumer_offsets} from a Castellan broker to an Apache Kafka broker and back, each
- * time by killing the broker while members are active. Every group must resume where it stopped,
- * including one of a type that the Apache broker does not support.
+ * Replaces a Castellan broker with an Apache Kafka broker on the same {@code __consumer_offsets}
+ * data, and then switches back. Each time, the old broker is killed while group members are active.
+ * Every group must resume where it stopped, even a group whose type the Apache broker does not
+ * support.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")

@@ -89,8 +89,8 @@ final class ConsumerProcessLauncher implements AutoCloseable {
   }
 
   /**
-   * Returns the names of the consumer processes that have been started and whose exit the test has
-   * not yet waited for.
+   * Returns the names of the started consumer processes. A process stays in this set until the test
+   * has waited for its exit.
    */
   Set<String> names() {
     return Set.copyOf(running.keySet());

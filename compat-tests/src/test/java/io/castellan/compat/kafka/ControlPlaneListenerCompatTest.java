@@ -29,9 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests the control plane listener, which separates traffic between the controller and the brokers
- * (KIP-291). With Apache Kafka brokers, every broker must have the listener before any sets {@code
- * control.plane.listener.name}.
+ * Tests the control plane listener, which carries controller-to-broker requests separately from
+ * other traffic (KIP-291). In a cluster with Apache Kafka brokers, all brokers must have this
+ * listener in {@code listeners} before any broker sets {@code control.plane.listener.name}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ControlPlaneListenerCompatTest {

@@ -27,8 +27,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Tests that a listener can be added, advertised and removed on a running broker, as in Apache
  * Kafka. The added listener must survive a restart, and a producer on another listener must lose no
- * records. This test runs only with {@code castellan.matrix=full}, because the server module's own
- * dynamic listener tests run in every build.
+ * records.
+ *
+ * <p>This test runs only with {@code castellan.matrix=full}. The default build covers dynamic
+ * listeners with the tests in the server module.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")

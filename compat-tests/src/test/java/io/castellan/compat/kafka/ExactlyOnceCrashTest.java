@@ -34,15 +34,15 @@ class ExactlyOnceCrashTest {
   private static final int RECORDS = 3_000;
 
   /**
-   * A threshold for the producer epoch. The test runs more transactions than this, but restarts the
-   * producer fewer times. The epoch therefore exceeds the threshold only if every transaction bumps
-   * it (KIP-890).
+   * The producer epoch that must be exceeded if every transaction bumps the epoch (KIP-890). The
+   * test runs more transactions than this number. It restarts the producer too rarely for restarts
+   * alone to reach it.
    */
   private static final int EPOCH_THRESHOLD = 50;
 
   /**
-   * The client steps during which a fault is injected: ending a transaction, sending its records,
-   * and the gap between two transactions.
+   * The points in the client's transaction loop at which a fault is injected: while it commits or
+   * aborts, while it sends records, and between two transactions.
    */
   private static final List<String> STEPS = List.of("ending", "sending", "copied");
 
@@ -95,9 +95,10 @@ class ExactlyOnceCrashTest {
     }
 
     /**
-     * Returns the fault to inject. Clients before Kafka 2.5 are killed instead of fenced: without
-     * KIP-447, the replacement's consumer could fetch offsets that the paused client's pending
-     * transaction is about to change.
+     * Returns the fault to inject. One fault pauses the client and lets a replacement fence it. For
+     * clients before Kafka 2.5, that fault is replaced by killing the client. Those clients lack
+     * KIP-447, so the replacement could fetch stale offsets while the paused client's transaction
+     * is still pending.
      */
     Fault fault(int faultIndex) {
       Fault fault = FAULTS.get(faultIndex % FAULTS.size());
@@ -173,8 +174,8 @@ class ExactlyOnceCrashTest {
   }
 
   /**
-   * Returns the current producer epoch of the test's transactional id. The epoch is high only if
-   * every transaction bumped it, as transaction version 2 does (KIP-890).
+   * Returns the current producer epoch of the test's transactional id. With transaction version 2
+   * (KIP-890), every transaction bumps the epoch, so the value shows whether that version was used.
    */
   private int epochOf(KafkaTestSetupClient testClient) {
     String text =

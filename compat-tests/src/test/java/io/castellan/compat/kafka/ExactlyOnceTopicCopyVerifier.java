@@ -71,7 +71,8 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
   }
 
   /**
-   * Creates the topics, fills the source topic and starts the first client.
+   * Creates the source and destination topics, fills the source topic, and starts the first
+   * transactional client that copies the records.
    *
    * @param replicas the replication factor of both topics
    * @param records the number of records to copy
@@ -117,8 +118,8 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
   }
 
   /**
-   * Waits until the fraction {@code part / parts} of the records is copied. The client must still
-   * be running.
+   * Waits until the transactional client has copied the fraction {@code part / parts} of the source
+   * topic's records. Fails if the client exits first.
    */
   void awaitProgress(int part, int parts) {
     int target = records * part / parts;
@@ -149,9 +150,10 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
   }
 
   /**
-   * Pauses the running client and starts a replacement with the same transactional id. It then
-   * resumes the paused client, whose transaction must fail. That client either gets a fencing error
-   * or hangs inside its client library. In both cases the replacement must keep copying records.
+   * Pauses the running transactional client, starts a replacement with the same transactional id,
+   * and then resumes the paused client. The resumed client's transaction must fail: the client
+   * either gets a fencing error or hangs inside its Kafka library. In both cases the replacement
+   * must keep copying records.
    */
   void fencePausedClient() {
     Client paused = last();
@@ -170,7 +172,10 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
     paused.process().kill();
   }
 
-  /** Waits for the client to finish and verifies the copy. */
+  /**
+   * Waits for the transactional client to exit, and asserts that the destination topic has each
+   * source record exactly once.
+   */
   void awaitCompletionAndVerify() {
     ServerProcess last = last().process();
     Await.until("all records copied", TIMEOUT, () -> !last.isAlive());

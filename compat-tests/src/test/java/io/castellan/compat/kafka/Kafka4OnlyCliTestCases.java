@@ -216,9 +216,10 @@ final class Kafka4OnlyCliTestCases {
   }
 
   /**
-   * Updates transaction.version with kafka-features.sh. It is the only Kafka 4.4.0 feature that
-   * applies in ZooKeeper mode. The error messages are not compared here, because Castellan uses the
-   * wording of Kafka 3.9.2; {@link KafkaConfigsCliTestCases} compares them.
+   * Updates transaction.version with kafka-features.sh. Of Kafka 4.4.0's features, only
+   * transaction.version applies in ZooKeeper mode. Error messages are not compared with 4.4.0,
+   * because Castellan uses the wording of Kafka 3.9.2. {@link KafkaConfigsCliTestCases} compares
+   * the messages with that release.
    */
   private void updateFeatures() {
     String level = "transaction.version SupportedMinVersion: 0 SupportedMaxVersion: 2";

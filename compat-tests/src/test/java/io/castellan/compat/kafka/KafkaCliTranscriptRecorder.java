@@ -90,7 +90,7 @@ final class KafkaCliTranscriptRecorder {
     return transcript.toString();
   }
 
-  /** Returns the broker's address, for clients other than the tools. */
+  /** Returns the broker's bootstrap address, so that a test can connect its own clients. */
   String bootstrap() {
     return bootstrap;
   }

@@ -358,8 +358,9 @@ class KafkaClientAuthCompatTest {
   }
 
   /**
-   * A client that authenticates with a user's delegation token acts as that user until the token is
-   * expired, but cannot create further tokens.
+   * A client that authenticates with a user's delegation token acts as that user, except that it
+   * cannot create further tokens. Once the token has expired, the client can no longer
+   * authenticate.
    */
   @Test
   void delegationTokenAuthenticatesAsItsOwner() throws IOException {
@@ -395,9 +396,9 @@ class KafkaClientAuthCompatTest {
   }
 
   /**
-   * Asserts that a client that logged in with a delegation token cannot create another token, and
-   * gets the expected error message. The client runs in a new JVM, because Kafka's client registers
-   * its SCRAM provider only once per JVM, and later logins in that JVM ignore tokens.
+   * Asserts that a client that logged in with a delegation token gets the expected error when it
+   * tries to create another token. The client needs a new JVM: in a JVM that has already run a
+   * Kafka SCRAM login, later logins ignore delegation tokens.
    */
   private static void assertTokenCreationRejected(String expectedMessage, String tokenConfig) {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {

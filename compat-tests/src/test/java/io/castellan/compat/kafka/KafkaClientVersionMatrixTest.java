@@ -69,7 +69,7 @@ class KafkaClientVersionMatrixTest {
     assertEquals(0, run.exitCode(), run::err);
     List<String> consoleLines =
         IntStream.range(0, COUNT).mapToObj(i -> consoleLine(tools.release(), i, ":")).toList();
-    // Every consumer version reads this topic, so it must not use zstd.
+    // Do not use zstd for this topic, because old consumers must be able to read it.
     List<String> codecs = CompatibilityMatrix.isFull() ? OLD_CODECS : List.of("gzip");
     for (int i = 0; i < codecs.size(); i++) {
       List<String> part =

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Injects random faults for ten minutes while idempotent producers write with acks=all, another
- * producer writes in transactions, and read_committed consumers read. The default build runs only
- * {@link BrokerFailoverTest}.
+ * Injects random faults into a Kafka cluster for ten minutes. Meanwhile, idempotent producers write
+ * with acks=all, another producer writes in transactions, and read_committed consumers read. The
+ * default build skips this test and relies on {@link BrokerFailoverTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")

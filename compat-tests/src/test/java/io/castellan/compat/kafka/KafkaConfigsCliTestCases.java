@@ -92,8 +92,8 @@ final class KafkaConfigsCliTestCases {
       configs(entity + " --alter --delete-config log.retention.ms,max.connections");
       configs(entity + " --describe");
     }
-    // Describe a broker with a non-numeric id. The numeric id of a nonexistent broker is not
-    // tested, because the tool would retry for a minute.
+    // Pass a broker id that is not a number. An unknown numeric broker id is not tested, because
+    // the tool would retry for a minute.
     configs("--entity-type brokers --entity-name x --describe");
   }
 

@@ -166,8 +166,8 @@ class KafkaConnectCompatTest {
   }
 
   /**
-   * Waits until all lines are in the sink file in order. A sink that was killed may have repeated
-   * some.
+   * Waits until the sink file contains all source lines in order. Duplicates are ignored, because a
+   * sink connector that was killed may write lines again.
    */
   private void awaitSinkOutput() {
     List<String> expected = lines();

@@ -101,8 +101,8 @@ class KafkaDataDirCompatTest {
   }
 
   /**
-   * After a crash, the next broker must start despite partial writes and must have every
-   * acknowledged record.
+   * One broker implementation is killed, and the other is started on its data directory. The second
+   * broker must start despite partial writes, and must have every acknowledged record.
    */
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
@@ -116,8 +116,8 @@ class KafkaDataDirCompatTest {
   }
 
   /**
-   * Only brokers before 3.0 write message formats v0 and v1. Castellan appends batches in the
-   * current format to such logs.
+   * Uses an Apache Kafka release before 3.0 to write logs in message formats v0 and v1, because
+   * later releases cannot. Castellan appends format v2 batches to those logs.
    */
   @ParameterizedTest
   @CsvSource({"0.9.0, false", "0.9.0, true", "0.10.2, false", "0.10.2, true"})

@@ -94,7 +94,10 @@ class KafkaResponseFieldsParityTest {
         "? ", runConfigScenarios(apache, supported), runConfigScenarios(castellan, supported));
   }
 
-  /** Kafka 4.4.0 runs in KRaft mode and no longer supports the oldest API versions. */
+  /**
+   * Compares responses with Kafka 4.4.0 in KRaft mode. The oldest API versions are skipped, because
+   * that release no longer supports them.
+   */
   @Test
   void responsesMatchApacheKafka44() throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
@@ -127,10 +130,11 @@ class KafkaResponseFieldsParityTest {
   }
 
   /**
-   * Removes the known differences between Kafka 4.4.0 and 3.9.2 from a transcript. In 4.4.0, a
-   * group's authorized operations include config operations, DescribeGroups shows the previous
-   * member state during a rebalance, and a commit by an unknown member reports the group as
-   * missing. A partition listed twice in ListOffsets also gets only one response.
+   * Removes from a response transcript the four known differences between Kafka 4.4.0 and 3.9.2. In
+   * 4.4.0, a group's authorized operations include config operations. During a rebalance,
+   * DescribeGroups shows the members' previous state. An offset commit by a member of an unknown
+   * group reports that the group is missing. A partition that is listed twice in ListOffsets gets
+   * only one response.
    */
   private static String normalizeTo392(String transcript) {
     return transcript

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Migrates an Apache Kafka cluster to Castellan broker by broker on the same data directories, and
- * back again, while producers keep writing. It takes minutes, so the default build runs only {@link
- * ReplicaInApacheClusterTest} and {@link MixedClusterCastellanControllerTest}.
+ * back again, while producers keep writing. The default build skips this slow test and relies on
+ * {@link ReplicaInApacheClusterTest} and {@link MixedClusterCastellanControllerTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")

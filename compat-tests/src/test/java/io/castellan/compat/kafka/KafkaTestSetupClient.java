@@ -21,7 +21,10 @@ import java.util.stream.Collectors;
 final class KafkaTestSetupClient implements AutoCloseable {
   private final ApacheCliToolRunner runner;
 
-  /** Uses the newest client that supports every tested broker version. */
+  /**
+   * Creates a setup client with Kafka 3.9.2, the newest client release that supports every tested
+   * broker version.
+   */
   KafkaTestSetupClient() {
     this(ApacheRelease.KAFKA_3_9_2);
   }
@@ -49,7 +52,10 @@ final class KafkaTestSetupClient implements AutoCloseable {
     run(ProduceToAllPartitions.class, bootstrap, topic, String.valueOf(count));
   }
 
-  /** Returns the committed values of each partition in offset order. */
+  /**
+   * Returns the record values that a read_committed consumer sees in each partition, in offset
+   * order.
+   */
   Map<Integer, List<String>> values(String bootstrap, String topic) {
     return run(PrintRecordsMatchingValuePrefix.class, bootstrap, topic, "", "clerk")
         .lines()

@@ -31,11 +31,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that tools that read ZooKeeper directly, such as CMAK, Burrow and EFAK, find the same
- * znodes, keys and values with Castellan brokers as with Apache Kafka 3.9.2.
+ * Tests that Castellan brokers write the same znodes, keys and values as Apache Kafka 3.9.2. Tools
+ * such as CMAK, Burrow and EFAK depend on this, because they read ZooKeeper directly.
  *
- * <p>The znodes of Apache Kafka are recorded in a resource file next to this class. With {@code
- * castellan.matrix=full}, the test checks that recording against real Apache brokers and writes
+ * <p>The expected znodes are stored in a resource file next to this class. With {@code
+ * castellan.matrix=full}, the test also checks that file against real Apache brokers, and writes
  * their znodes to a file of the same name in {@code target}.
  */
 @ExtendWith(ProcessLeakCheck.class)

@@ -36,8 +36,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.xerial.snappy.Snappy;
 
 /**
- * Tests that the records of any release's producer result in the same log files on Apache Kafka and
- * on Castellan, whether they are up-converted, stored as sent or recompressed.
+ * Tests that Apache Kafka and Castellan write identical log files for the same records, with
+ * producers of several Kafka releases. It covers batches that the broker up-converts, stores as
+ * sent, or recompresses.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")

@@ -72,8 +72,9 @@ class LogSegmentFilesParityTest {
   private record Outcome(List<String> responses, Map<String, String> beans) {}
 
   /**
-   * Runs the scenario on Apache Kafka with retries, because its broker occasionally never finishes
-   * a log move or does not close a directory's logs at shutdown.
+   * Runs the test's log operations on Apache Kafka, and starts over if the broker misbehaves. An
+   * Apache broker occasionally never finishes moving a log to another directory, or fails to close
+   * a directory's logs at shutdown.
    */
   private static Outcome runOnApacheKafka(ApacheCliToolRunner client, Path directory)
       throws IOException, JMException {
@@ -117,8 +118,9 @@ class LogSegmentFilesParityTest {
   }
 
   /**
-   * Checks that the offset, replica count and message count MBeans have the same values on both
-   * brokers. A log's MBeans may be registered slightly after the log, so the caller retries.
+   * Checks that the MBeans for log end offset, replica count and message count have the same values
+   * on Apache Kafka and Castellan. The caller retries on failure, because a broker may register a
+   * log's MBeans shortly after it creates the log.
    */
   private static void requireEqualCounts(
       Map<String, String> apache, Map<String, String> castellan) {
@@ -142,10 +144,9 @@ class LogSegmentFilesParityTest {
 
   /**
    * Returns the MBean names with their request, version and topic tags replaced by wildcards, so
-   * that the two brokers' names can be compared. The request and version tags differ because
-   * Castellan supports newer requests. The topic tags differ because Apache Kafka loses a log's
-   * MBeans after moving the log to another directory. It occasionally loses the directory's MBeans
-   * too.
+   * that Castellan's names can be compared with Apache Kafka's. The request and version tags can
+   * differ because Castellan supports newer requests. The topic tags can differ because Apache
+   * Kafka loses a log's MBeans when it moves the log to another directory.
    */
   private static Set<String> normalizedNames(Map<String, String> beans) {
     return beans.keySet().stream()
@@ -214,10 +215,10 @@ class LogSegmentFilesParityTest {
   }
 
   /**
-   * Returns whether a partition's log files are compared between the two brokers. The log that was
-   * moved to another directory is excluded, because the brokers copy it in different chunk sizes
-   * and so roll segments at different offsets. The log trimmed by DeleteRecords is excluded,
-   * because Apache Kafka deletes its segments only at the next retention check.
+   * Returns whether a partition's log files are expected to be identical on Apache Kafka and
+   * Castellan. A log that was moved to another directory is not, because the two brokers roll its
+   * segments at different offsets while they copy it. Neither is a log trimmed by DeleteRecords,
+   * because Apache Kafka deletes the old segments only at the next retention check.
    */
   private static boolean isCompared(String log) {
     return log.matches("(files-(gzip|snappy|lz4|zstd)|changed|kept)-0");

@@ -94,9 +94,9 @@ class MirrorMakerTest {
   }
 
   /**
-   * Writes a second set of records to each cluster, twice as many as in the first set. Half of
-   * these values did not occur in the first set, so the test can tell their mirrored copies from
-   * duplicates of that set.
+   * Writes a second, twice as large set of records to each cluster. The values in its second half
+   * are new. When the test finds those in the other cluster, they cannot be duplicates of the first
+   * set.
    */
   private static void write(
       KafkaTestSetupClient testClient, Map<String, ZkAndBrokerProcesses> clusters) {

@@ -47,7 +47,7 @@ class MixedClientConsumerGroupTest {
   @TempDir Path directory;
 
   @Test
-  void clientsOfAllReleasesShareGroupAcrossCoordinatorCrash() throws Exception {
+  void groupWithConsumersOfAllReleasesLosesNoCommitWhenCoordinatorCrashes() throws Exception {
     List<ApacheRelease> releases =
         CompatibilityMatrix.isFull()
             ? ApacheRelease.kafkaClients().stream().filter(r -> r.isAtLeast(0, 9)).toList()
@@ -122,7 +122,7 @@ class MixedClientConsumerGroupTest {
   }
 
   @Test
-  void hundredsOfMembersShareOneGroup() throws Exception {
+  void groupWithManyMembersLosesNoCommitWhenCoordinatorRestarts() throws Exception {
     int members = CompatibilityMatrix.isFull() ? 300 : 30;
     try (GroupFixture group = new GroupFixture(members)) {
       group.join(ApacheRelease.KAFKA_3_9_2, "many", members * 2 / 3);
@@ -237,7 +237,8 @@ class MixedClientConsumerGroupTest {
     }
 
     /**
-     * Produces records, waits until some of them are committed, then kills and restarts the broker.
+     * Produces records, waits until the consumer group has committed offsets for some of them, and
+     * then kills and restarts the broker.
      */
     void restartCoordinatorDuringConsumption() {
       Map<Integer, Long> earlier = journals.committed();

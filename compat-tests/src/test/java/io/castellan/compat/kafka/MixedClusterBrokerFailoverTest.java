@@ -29,10 +29,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests Castellan and Apache Kafka brokers in every role: controller, leader and follower. While
- * producers write, leaders are killed and shut down, partitions are reassigned and moved back, and
- * a topic is deleted. No record may be lost, and the replicas must be byte-identical. It takes many
- * minutes, so the default build runs only {@link ReplicaInApacheClusterTest} and {@link
- * MixedClusterCastellanControllerTest}.
+ * producers write, the test kills and shuts down leaders, reassigns partitions and deletes a topic.
+ * No record may be lost, and the replicas must be byte-identical.
+ *
+ * <p>The default build skips this slow test and relies on {@link ReplicaInApacheClusterTest} and
+ * {@link MixedClusterCastellanControllerTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -46,9 +47,9 @@ class MixedClusterBrokerFailoverTest {
           "offsets.topic.replication.factor=3");
 
   /**
-   * The replica assignment of each partition. Brokers 0 and 1 run the same implementation
-   * (Castellan or Apache Kafka) as the controller, and brokers 2 and 3 run the other. Brokers 1 and
-   * 2 each lead two partitions: one with a Castellan follower and one with an Apache Kafka
+   * The replica assignment of each partition. Brokers 0 and 1 run the controller's implementation,
+   * which is either Castellan or Apache Kafka. Brokers 2 and 3 run the other implementation.
+   * Brokers 1 and 2 each lead one partition with a Castellan follower and one with an Apache Kafka
    * follower.
    */
   private static final List<List<Integer>> INITIAL_ASSIGNMENT =
@@ -89,7 +90,7 @@ class MixedClusterBrokerFailoverTest {
 
   @ParameterizedTest
   @MethodSource("layouts")
-  void losesNoRecordsWithCastellanOrApacheAsControllerLeaderOrFollower(
+  void mixedCastellanAndApacheClusterLosesNoRecordsWhenBrokersFailOver(
       ClusterLayout layout, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =

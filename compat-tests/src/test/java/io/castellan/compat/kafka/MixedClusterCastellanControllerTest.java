@@ -155,10 +155,10 @@ class MixedClusterCastellanControllerTest {
   }
 
   /**
-   * Asserts that the broker's high watermark checkpoint lists all of its partitions. An Apache
-   * Kafka broker checkpoints only the partitions in the first LeaderAndIsr request that it
-   * receives, and resets the high watermarks of all others to 0. The controller's first
-   * LeaderAndIsr request to that broker must therefore not consist of just a leaderless partition.
+   * Asserts that the broker's high watermark checkpoint lists all of its partitions. This shows
+   * that the controller included all of them in its first LeaderAndIsr request to the broker. An
+   * Apache Kafka broker checkpoints only the partitions in that first request, and resets the high
+   * watermarks of all others to 0.
    */
   private static void assertKeepsHighWatermarks(Path directory) {
     Path file = directory.resolve("logs").resolve("replication-offset-checkpoint");

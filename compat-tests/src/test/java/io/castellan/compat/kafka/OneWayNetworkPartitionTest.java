@@ -10,9 +10,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a one-way network failure that drops a broker's responses to other brokers. The broker
- * still receives their requests, and its own requests succeed. The failure is first injected on the
- * controller and, with {@code castellan.matrix=full}, then on another broker.
+ * Tests a one-way network failure that drops one broker's responses to other brokers. That broker
+ * still receives their requests, and its own requests succeed. The affected broker is the
+ * controller. With {@code castellan.matrix=full}, the test is repeated with a broker that is not
+ * the controller.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class OneWayNetworkPartitionTest {

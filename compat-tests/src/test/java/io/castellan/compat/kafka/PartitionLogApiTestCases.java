@@ -34,10 +34,7 @@ final class PartitionLogApiTestCases {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final int CONSUMER = -1;
 
-  /**
-   * The number of the partition of the {@link #LOG} topic whose log has several segments. The
-   * following constants name other partitions of that topic after the state of their logs.
-   */
+  /** The partition of the {@link #LOG} topic that has several segments. */
   private static final int SEGMENTS = 0;
 
   private static final int EMPTY = 1;
@@ -178,7 +175,7 @@ final class PartitionLogApiTestCases {
     produce("open", LOG, OPEN_TRANSACTION, records);
   }
 
-  /** Returns the formatted table of responses. */
+  /** Returns the broker responses recorded so far, formatted as a table. */
   String transcript() {
     return table.toString();
   }
@@ -201,8 +198,8 @@ final class PartitionLogApiTestCases {
     recordListOffsets("an unknown topic", version, list(version, CONSUMER, 0, "unknown", end));
     recordListOffsets("the debugging replica id", version, list(version, -2, 0, LOG, end));
     if (version > 0) {
-      // A partition listed twice is not tested in ListOffsets v0, where Apache Kafka responds once
-      // for each occurrence and Castellan does not.
+      // Do not list a partition twice in ListOffsets v0. In that version, Apache Kafka returns one
+      // result per occurrence, and Castellan does not.
       recordListOffsets(
           "the same partition twice", version, list(version, CONSUMER, 0, LOG, end, end));
     } else {

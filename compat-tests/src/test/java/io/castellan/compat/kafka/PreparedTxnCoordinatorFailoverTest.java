@@ -21,10 +21,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests transactions in a PrepareCommit or PrepareAbort state whose markers have not been written.
- * A broker that starts on the failed coordinator's data directory must complete the commit or
- * abort. The test switches from Castellan to Apache Kafka and the other way round. It takes
- * minutes, so the default build runs only {@link TransactionStateTopicCompatTest}.
+ * Tests transactions that are in the PrepareCommit or PrepareAbort state, with their markers
+ * unwritten, when the coordinator fails. A broker that starts on the failed coordinator's data
+ * directory must complete the commit or abort. The test replaces Castellan with Apache Kafka, and
+ * vice versa.
+ *
+ * <p>The default build skips this slow test and relies on {@link TransactionStateTopicCompatTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledIf("isFullMatrix")
@@ -47,7 +49,7 @@ class PreparedTxnCoordinatorFailoverTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void preparedTransactionsCompleteAfterSwitchBetweenCastellanAndApache(
+  void preparedTransactionsCompleteAfterCoordinatorSwitchesBetweenCastellanAndApache(
       ApacheRelease release, @TempDir Path directory) {
     int port = PortAllocator.free();
     try (ServerProcess zooKeeper =

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends Produce and Fetch requests in many API versions, so that every field is used at least once.
- * The responses are recorded in a table. For each scenario, it lists each complete response with
- * the API versions that returned it.
+ * The responses are recorded in a table. For each test scenario, the table lists the distinct
+ * responses and the API versions that returned each one.
  */
 // NullAway is suppressed because a response is null only if the broker closes the connection, which
 // is not expected wherever a response is read.
@@ -67,7 +67,7 @@ final class ProduceFetchTestCases {
     this.ids = RawProtocolTopicCreator.create(connection, TOPICS, PARTITIONS);
   }
 
-  /** Returns the formatted table of responses. */
+  /** Returns the broker responses recorded so far, formatted as a table. */
   String transcript() {
     return table.toString();
   }

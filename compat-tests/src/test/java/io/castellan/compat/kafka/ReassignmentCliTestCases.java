@@ -60,8 +60,8 @@ final class ReassignmentCliTestCases {
   }
 
   /**
-   * Sets the replication throttles before any reassignment starts. The reassignment tool sets its
-   * throttle only just before it starts, so a broker could copy the whole replica before that
+   * Sets the replication throttles in advance. The reassignment tool sets its own throttle just
+   * before it starts the reassignment, so a broker could copy the whole replica before that
    * throttle takes effect.
    */
   private void setReplicationThrottles() {

@@ -34,8 +34,8 @@ class ReassignmentToolsParityTest {
           "zookeeper.session.timeout.ms=6000",
           "auto.leader.rebalance.enable=false",
           "controlled.shutdown.retry.backoff.ms=500",
-          // Keep replica fetches small, because a throttled replica's first fetch is served
-          // immediately.
+          // Keep replica fetches small, so that the replication throttle takes effect. The first
+          // fetch is not throttled, and a large one could copy the whole replica.
           "replica.fetch.max.bytes=1000");
 
   @Test

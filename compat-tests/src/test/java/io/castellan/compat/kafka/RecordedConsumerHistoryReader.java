@@ -78,7 +78,10 @@ final class RecordedConsumerHistoryReader {
     return committed;
   }
 
-  /** Returns how many times a member has started to read a partition. */
+  /**
+   * Returns the total number of times that the test consumers started reading a newly assigned
+   * partition.
+   */
   int startCount() {
     List<String> starts = new ArrayList<>();
     forEach("starts", (partition, offset) -> starts.add(partition));
@@ -86,8 +89,8 @@ final class RecordedConsumerHistoryReader {
   }
 
   /**
-   * Returns the partition and offset of every journal entry that records a consumer starting to
-   * read a newly assigned partition.
+   * Returns each partition and offset at which a test consumer started reading after an assignment,
+   * as recorded in the consumers' journal files.
    *
    * @param skipped the number of lines to ignore at the beginning of each journal file
    */

@@ -47,7 +47,10 @@ final class RecordingConsumerGroupHeartbeatClient {
       return new Member(group, id, epoch, null, -1, null, null, null, null);
     }
 
-    /** Returns a full heartbeat with a topic subscription, as sent on joining. */
+    /**
+     * Returns the heartbeat that a member sends to join the group and subscribe to the given
+     * topics.
+     */
     Member subscribedTo(List<String> newTopics) {
       return new Member(
           group, id, epoch, instanceId, 300_000, newTopics, null, assignor, List.of());

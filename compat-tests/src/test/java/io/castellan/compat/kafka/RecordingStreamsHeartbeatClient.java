@@ -45,7 +45,9 @@ final class RecordingStreamsHeartbeatClient {
       return new Member(group, id, epoch, null, -1, null, null, null, false);
     }
 
-    /** Returns a full heartbeat with a topology, as sent on joining. */
+    /**
+     * Returns the heartbeat that a member sends to join the streams group with the given topology.
+     */
     Member withTopology(Request.@Nullable Topology newTopology) {
       return new Member(
           group,

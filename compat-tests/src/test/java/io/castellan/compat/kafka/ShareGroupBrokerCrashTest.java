@@ -17,9 +17,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kills the broker while a share group is consuming with read_committed. The group starts at the
- * records that were written an hour ago. No record may be lost, and no record that a consumer
- * accepted may be redelivered.
+ * Kills the broker while a share group is consuming with read_committed. The group is configured to
+ * skip records that are more than an hour old. No newer committed record may be lost, and no record
+ * that a consumer accepted may be redelivered.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ShareGroupBrokerCrashTest {

@@ -65,7 +65,7 @@ class ShareGroupCompatTest {
 
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
-  void apacheKafkaGivesShareGroupOutputThatIsExpectedOfCastellan() throws Exception {
+  void apacheKafkaProducesExpectedShareGroupOutput() throws Exception {
     int port = PortAllocator.free();
     try (ServerProcess server =
         ApacheServerLauncher.kraft(

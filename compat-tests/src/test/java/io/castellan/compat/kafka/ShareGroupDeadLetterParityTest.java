@@ -74,7 +74,7 @@ class ShareGroupDeadLetterParityTest {
 
   @Test
   @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
-  void expectedDeadLetterRecordsMatchThoseWrittenByApacheKafka(@TempDir Path directory) {
+  void apacheKafkaWritesExpectedDeadLetterRecords(@TempDir Path directory) {
     try (ZkAndBrokerProcesses apache =
             ZkAndBrokerProcesses.kraft(
                 ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);

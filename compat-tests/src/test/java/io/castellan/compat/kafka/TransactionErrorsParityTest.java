@@ -113,8 +113,8 @@ class TransactionErrorsParityTest {
   }
 
   /**
-   * Sends hand-encoded requests, mostly in pre-flexible versions whose responses end with the
-   * fields under test.
+   * Sends hand-encoded transaction requests. It mostly uses old API versions without tagged fields,
+   * so that the fields under test are the last bytes of each response.
    */
   private record RawTransactionClient(Socket socket) {
     List<String> run() throws IOException {
@@ -186,8 +186,8 @@ class TransactionErrorsParityTest {
     }
 
     /**
-     * Sends InitProducerId and returns the response positioned at the error code, which the
-     * producer id and epoch follow.
+     * Sends InitProducerId. Returns the response buffer, whose next fields are the error code, the
+     * producer id and the epoch.
      */
     private ByteBuffer init(String id, int timeoutMs) throws IOException {
       return sendWithRetries(

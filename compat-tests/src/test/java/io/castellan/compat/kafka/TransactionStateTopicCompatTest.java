@@ -22,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Moves a data directory with transactions between Apache Kafka and Castellan. Committed records
- * and offsets must stay committed, and the next broker must complete the transactions that were
- * left open.
+ * Runs Apache Kafka and Castellan in turn on one data directory that contains transactions.
+ * Committed records and offsets must stay committed, and each broker must complete the transactions
+ * that the previous one left open.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class TransactionStateTopicCompatTest {

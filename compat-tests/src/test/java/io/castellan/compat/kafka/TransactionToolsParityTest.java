@@ -98,7 +98,7 @@ class TransactionToolsParityTest {
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
-  void featuresToolOfOldReleasesMatchesApacheKafka(ApacheRelease release) {
+  void oldReleasesOfFeaturesToolPrintSameOutputOnCastellanAndApacheKafka(ApacheRelease release) {
     String describe = release.isAtLeast(3, 3) ? "describe" : "--describe";
     KafkaCliTranscriptRecorder.compare(
         release,

@@ -71,7 +71,7 @@ class TransactionV2ParityTest {
           "an invalid regex: INVALID_REGULAR_EXPRESSION []");
 
   @Test
-  void responsesMatchApacheKafka44() throws Exception {
+  void transactionV2ResponsesMatchApacheKafka44() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("raised-epochs")) {
       if (CompatibilityMatrix.isFull()) {
         try (ZkAndBrokerProcesses apache =
@@ -152,7 +152,7 @@ class TransactionV2ParityTest {
 
     /**
      * Sends InitProducerId and records its error code. The returned producer epoch is not recorded,
-     * because Castellan performs one more epoch bump than Apache Kafka.
+     * because Castellan returns an epoch that is one higher than Apache Kafka's.
      */
     private void init(String label) throws IOException {
       InitProducerId.Response response;

@@ -129,7 +129,7 @@ final class TwoBrokerApacheKafkaCluster implements AutoCloseable {
     return znode("/brokers/ids/" + id).split(" ", 3)[1];
   }
 
-  /** Returns the line that {@link PrintZnodes} prints for a path. */
+  /** Reads a znode with {@link PrintZnodes} and returns that program's output line. */
   String znode(String path) {
     CliToolResult run =
         client.run(PrintZnodes.class.getName(), List.of(connect, path), List.of(), false);

@@ -27,9 +27,9 @@ public final class ExternalProgramRunner {
   }
 
   /**
-   * Returns {@code installed}, which tells whether a client library or program that a test needs is
-   * present. With {@code -Dcastellan.libraries=all}, a missing one fails the test instead, so that
-   * a passing run has covered every library.
+   * Returns {@code installed}, which says whether a client library or program that a test needs is
+   * present. With {@code -Dcastellan.libraries=all}, this method fails the test if {@code
+   * installed} is false, so that no test is silently skipped.
    *
    * @param missingMessage a message that names the dependency and how to install it
    */

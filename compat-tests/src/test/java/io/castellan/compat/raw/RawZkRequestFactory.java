@@ -168,7 +168,10 @@ public final class RawZkRequestFactory {
         "");
   }
 
-  /** Returns a setWatches request, or setWatches2 if five path lists are given. */
+  /**
+   * Returns a setWatches request. If {@code lists} also has the two lists of persistent watches,
+   * five lists in all, the request is a setWatches2.
+   */
   public static RawZkRequest setWatches(long relativeZxid, List<List<String>> lists) {
     JuteRequestBytesBuilder body = new JuteRequestBytesBuilder().writeLong(relativeZxid);
     lists.forEach(body::writeStrings);

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * A ZooKeeper response or watch event, normalized so that two compatible servers give equal results
- * for the same request sequence. Timestamps are reduced to whether they are equal, session ids are
- * replaced by labels, and children and identities are sorted because their order is unspecified.
+ * A ZooKeeper response or watch event, normalized so that the results of two servers can be
+ * compared. Timestamps are replaced by whether they equal each other, and session ids are replaced
+ * by labels. Children and identities are sorted, because their order is unspecified.
  *
- * <p>A layout string has one letter per body field: {@code t} string, {@code b} buffer, {@code i}
- * int, {@code S} stat, {@code L} vector of strings, {@code A} ACL, {@code C} client identities,
- * {@code M} multi results.
+ * <p>The body is decoded according to a layout string, which has one letter per field: {@code t}
+ * string, {@code b} buffer, {@code i} int, {@code S} stat, {@code L} vector of strings, {@code A}
+ * ACL, {@code C} client identities, {@code M} multi results.
  *
  * @param xid the request's xid, or -1 for a watch event
  * @param zxid the zxid in the reply header

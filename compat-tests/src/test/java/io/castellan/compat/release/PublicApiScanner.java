@@ -36,7 +36,7 @@ final class PublicApiScanner {
 
   private PublicApiScanner() {}
 
-  /** Returns the binary names of the API types in a directory of classes. */
+  /** Returns the binary names of the public API's types among the class files in a directory. */
   static Set<String> of(Path classes, List<Path> libraries)
       throws IOException, ClassNotFoundException {
     List<URL> urls = new ArrayList<>(List.of(classes.toUri().toURL()));

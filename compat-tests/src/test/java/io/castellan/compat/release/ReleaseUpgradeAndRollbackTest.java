@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ReleaseUpgradeAndRollbackTest {
-  /** The test topics, named after the compression codec that TopicTestDataWriter uses for each. */
+  /** The test topics. Each is named after the compression codec of its records. */
   private static final List<String> TOPICS = List.of("none", "gzip", "lz4", "zstd", "snappy");
 
   private static final String TRANSACTIONAL_TOPIC = "transactional";

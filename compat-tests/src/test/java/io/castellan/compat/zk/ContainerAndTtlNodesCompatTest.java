@@ -148,7 +148,7 @@ class ContainerAndTtlNodesCompatTest {
         RawZkRequestFactory.createTtl("/late", RawZkRequestFactory.OPEN, 5, 700),
         RawZkRequestFactory.setData("/late", RawZkRequestFactory.utf8("touched"), 0),
         RawZkRequestFactory.createTtl("/numbered-", RawZkRequestFactory.OPEN, 6, LONG_MS),
-        // A plain create with the container flag makes a persistent node.
+        // The create opcode ignores the container flag (4) and creates a persistent znode.
         RawZkRequestFactory.create(1, "/plain", null, RawZkRequestFactory.OPEN, 4),
         RawZkRequestFactory.create("/plain/child", ""),
         RawZkRequestFactory.delete("/plain/child", -1),

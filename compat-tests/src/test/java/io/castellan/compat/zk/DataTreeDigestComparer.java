@@ -9,13 +9,16 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Compares the tree digests that servers since 3.6 record at every 128th transaction. */
+/**
+ * Compares the data tree digests of several ZooKeeper servers. Since ZooKeeper 3.6, a server
+ * records its digest after every 128th transaction.
+ */
 final class DataTreeDigestComparer {
   private DataTreeDigestComparer() {}
 
   /**
-   * Returns whether the servers have a digest for at least one common zxid. Fails if any common
-   * digests differ.
+   * Compares the servers' data tree digests at every zxid for which all servers have one, and fails
+   * if they differ. Returns false if there is no such zxid yet.
    */
   static boolean agree(List<Integer> ports) throws IOException {
     List<Map<String, String>> all = new ArrayList<>();

@@ -34,9 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs Castellan and Apache ZooKeeper in one ensemble under load while each role is killed in turn.
- * No acknowledged write may be lost, no session may see its state go backwards, and all trees must
- * end up equal.
+ * Runs Castellan and Apache ZooKeeper servers in one ensemble under load, and kills a follower, an
+ * observer and the leader in turn. No acknowledged write may be lost, no session may read older
+ * state than it has already seen, and all servers must end up with the same znodes.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class MixedEnsembleTest {
@@ -88,7 +88,8 @@ class MixedEnsembleTest {
         // restart the Castellan observer
         restart(ensemble, load, 4, null, BEYOND_COMMITTED_LOG);
         ensemble.kill(2);
-        // the Castellan server with the longer log becomes the leader
+        // of the two remaining Castellan voters, the one with the higher last zxid becomes the
+        // leader
         int leader = ensemble.awaitLeader();
         load.awaitProgress(50);
         ensemble.start(2, release);
@@ -162,9 +163,9 @@ class MixedEnsembleTest {
 
   /**
    * Checks TRUNC synchronization between Castellan and Apache ZooKeeper. Each round isolates the
-   * leader, makes it log a write that is never committed, and kills it. The new leader then sends
-   * it a TRUNC when it rejoins. The rounds repeat until each implementation has sent a TRUNC to the
-   * other.
+   * leader, makes it log a write that is never committed, and kills it. When the old leader
+   * rejoins, the new leader sends it a TRUNC. The rounds repeat until each implementation has sent
+   * a TRUNC to the other.
    */
   private static void assertTruncWorksInBothDirections(
       ZkEnsembleProcesses ensemble, ApacheRelease release) throws IOException {

@@ -32,7 +32,10 @@ final class NetworkPartitionTestEnsemble implements AutoCloseable {
   private final int[] electionPorts;
   private final Map<Integer, ServerProcess> running = new HashMap<>();
 
-  /** The quorum and election proxies, keyed by source and destination server ID. */
+  /**
+   * The TCP proxies through which each server reaches another server's quorum and election ports,
+   * keyed by source and destination server ID.
+   */
   private final Map<List<Integer>, List<BlackholeProxy>> proxies = new HashMap<>();
 
   NetworkPartitionTestEnsemble(Path directory, int count) {

@@ -138,8 +138,8 @@ class QuorumMBeansCompatTest {
   }
 
   /**
-   * Returns the MBean attribute names and types for comparison. Addresses are masked, and
-   * connection MBeans and attributes that only Apache ZooKeeper has are left out.
+   * Returns the names and types of the MBean attributes, with addresses masked. It leaves out the
+   * per-connection MBeans, and also the attributes that only Apache ZooKeeper has.
    */
   private static Set<String> names(JmxClient view) throws Exception {
     return view.describe().entrySet().stream()

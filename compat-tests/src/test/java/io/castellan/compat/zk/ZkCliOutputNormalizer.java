@@ -11,8 +11,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Normalizes zkCli.sh output so that equivalent servers compare equal. Times become {@code TIME},
- * zxids and session IDs become their rank among those shown, and child lists are sorted.
+ * Normalizes zkCli.sh output so that the output from two servers can be compared. Timestamps are
+ * replaced by {@code TIME}, and child lists are sorted. Each zxid and session ID is replaced by its
+ * position in a sorted list of all those in the output.
  */
 final class ZkCliOutputNormalizer {
   /** Matches a log line that the ZooKeeper client wrote into zkCli's output. */

@@ -12,7 +12,8 @@ final class ZkCliScriptBuilder {
   private ZkCliScriptBuilder() {}
 
   /**
-   * Returns the script for a release, working under the znode {@code root}.
+   * Returns the zkCli commands to run with a ZooKeeper release. The commands use znodes under
+   * {@code root}.
    *
    * @param server the address for the {@code connect} commands
    */
@@ -195,8 +196,8 @@ final class ZkCliScriptBuilder {
           "delquota /app/fixed");
 
   /**
-   * The zkCli commands of all releases, mostly without arguments. The shell responds by printing
-   * the command's usage, or "not found" if its release lacks the command.
+   * Every zkCli command that exists in any release, mostly without arguments. For each, zkCli
+   * prints the command's usage, or "not found" if the release under test lacks the command.
    */
   private static final List<String> WITHOUT_ARGUMENTS =
       List.of(

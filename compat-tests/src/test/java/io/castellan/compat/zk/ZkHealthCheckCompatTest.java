@@ -134,8 +134,8 @@ class ZkHealthCheckCompatTest {
   }
 
   /**
-   * Records the health output of a follower, a leader and an observer, and again after the quorum
-   * is lost. A null release means Castellan.
+   * Records the health check responses of a follower, a leader and an observer, before and after
+   * the quorum is lost. If {@code release} is null, the servers run Castellan.
    */
   private Map<String, String> observe(@Nullable ApacheRelease release) throws Exception {
     Map<String, String> results = new TreeMap<>();

@@ -78,7 +78,7 @@ class ZkKerberosCompatTest {
   }
 
   @Test
-  void removesHostAndRealmWhenConfigured() throws IOException {
+  void removesHostAndRealmFromPrincipalWhenConfigured() throws IOException {
     String castellan =
         assertSameAsApache(
             "kerberos.removeHostFromPrincipal=true", "kerberos.removeRealmFromPrincipal=true");

@@ -71,9 +71,9 @@ class ZkLinearizabilityTest {
         ensemble.healAll();
       }
       case LEADER_PAUSED -> {
-        // Writes resume only after syncLimit, when the followers elect a new leader. The paused
-        // leader then resumes, still believing that it leads, with requests that it has read but
-        // not answered.
+        // While the leader is paused, writes stall until syncLimit passes and the followers elect a
+        // new leader. The old leader is then resumed. It still believes that it is the leader, and
+        // it has unanswered requests.
         ensemble.pause(leader);
         load.awaitProgress(PROGRESS);
         ensemble.resume(leader);

@@ -33,10 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Compares Castellan's monitoring output with that of four Apache ZooKeeper releases. Four-letter
- * words are compared line by line, and the AdminServer and {@code mntr} key by key. Every metric
- * that only Apache reports must be listed with a reason in {@link KnownMissingZkMetrics}. The test
- * also prints a table of the comparison.
+ * Compares Castellan's monitoring output with that of four Apache ZooKeeper releases. The
+ * AdminServer responses and the {@code mntr} output are compared key by key, and the other
+ * four-letter words line by line. Every metric that only Apache reports must be listed with a
+ * reason in {@link KnownMissingZkMetrics}. The test also prints a table of the comparison.
  */
 @ExtendWith(ProcessLeakCheck.class)
 // the try-with-resources variables are never referenced; they only need to stay open during the
@@ -44,8 +44,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 @SuppressWarnings("try")
 class ZkMonitoringCompatTest {
   /**
-   * The four-letter words whose output is compared. Only the last two change any state: they reset
-   * statistics. The order is chosen so that Apache ZooKeeper and Castellan give the same output.
+   * The four-letter words whose output is compared between Apache ZooKeeper and Castellan. The
+   * order matters for getting the same output from both. Only the last two, crst and srst, change
+   * any state: they reset statistics.
    */
   private static final List<String> WORDS =
       List.of(

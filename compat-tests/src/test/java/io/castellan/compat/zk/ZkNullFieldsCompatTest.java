@@ -207,9 +207,9 @@ class ZkNullFieldsCompatTest {
   }
 
   /**
-   * Sends the null-field write requests through the follower of a two-server ensemble, and compares
-   * the results with those of a standalone Apache server. For the follower and the leader, a null
-   * release selects Castellan.
+   * Sends write requests with null fields to the follower of a two-server ensemble, and compares
+   * the results with those of a standalone Apache server. If {@code follower} or {@code leader} is
+   * null, that server runs Castellan.
    */
   private static void assertForwardedWrites(
       @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {

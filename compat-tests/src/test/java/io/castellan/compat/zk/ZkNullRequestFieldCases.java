@@ -11,8 +11,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Test cases that put null, and for contrast an empty value, in every string, buffer and vector of
- * every ZooKeeper request. A case is a request followed by the reads that show its effect.
+ * Test cases that set each string, buffer and vector field of each ZooKeeper request to null, and
+ * then to an empty value for comparison. Each test case consists of one request and the reads that
+ * show its effect.
  */
 final class ZkNullRequestFieldCases {
   /** The path of the znode that the test cases read and watch. It must exist before they run. */

@@ -77,8 +77,8 @@ class ZkReconfigCompatTest {
   }
 
   /**
-   * Adds a server, changes a server's role and removes the leader. The server that the old leader
-   * designates during the reconfig must then become the leader.
+   * Uses reconfig to add a server, change a server's role and remove the leader. The removed leader
+   * designates a successor, which must become the new leader.
    */
   @ParameterizedTest
   @MethodSource("mixed")

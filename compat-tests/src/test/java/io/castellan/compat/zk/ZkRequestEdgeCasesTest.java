@@ -28,11 +28,13 @@ class ZkRequestEdgeCasesTest {
   private static final int UNIMPLEMENTED = -6;
 
   /**
-   * The opcodes that are left out of the comparison with Apache ZooKeeper, each for its own reason.
-   * Apache ZooKeeper accepts createSession within an existing session. For deleteContainer, Apache
-   * ZooKeeper either runs it for any client or closes the connection, whereas Castellan sends an
-   * error. After a malformed auth request, Apache ZooKeeper closes the connection without an error
-   * response. The response to sasl depends on the server's config.
+   * The opcodes that are not compared with Apache ZooKeeper: createSession, deleteContainer, auth
+   * and sasl.
+   *
+   * <p>Unlike Castellan, Apache ZooKeeper accepts createSession within an existing session. When a
+   * client sends deleteContainer, Castellan returns an error, but Apache ZooKeeper runs it or
+   * closes the connection. After a malformed auth request, Apache ZooKeeper closes the connection
+   * without an error response. The response to sasl depends on the server's config.
    */
   private static final Set<Integer> EXCLUDED_OPCODES = Set.of(-10, 20, 100, 102);
 
@@ -67,9 +69,9 @@ class ZkRequestEdgeCasesTest {
             try (RawZkSession session = RawZkSession.open(port)) {
               RawZkSession.ExchangeResult result = session.exchange(op);
               List<Integer> errors = result.responses().stream().map(RawZkResponse::error).toList();
-              // After an UNIMPLEMENTED error, wait explicitly for the server to close the
-              // connection. Apache ZooKeeper may first respond to the test's ping, so the
-              // connection can still appear open here.
+              // After an UNIMPLEMENTED error, wait for the server to close the connection. Apache
+              // ZooKeeper does not always close it at once: it may still respond to the ping that
+              // the test sends after each request.
               boolean closed =
                   result.closed() || (errors.contains(UNIMPLEMENTED) && session.awaitClose());
               lines.add(op + " " + errors + (closed ? " closed" : ""));

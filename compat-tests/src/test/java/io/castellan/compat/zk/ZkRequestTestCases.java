@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Generates every ZooKeeper operation with every combination of valid and invalid paths, ACLs,
- * versions, flags and data, plus a tree for them to act on.
+ * Generates test requests for every ZooKeeper operation, with every combination of valid and
+ * invalid paths, ACLs, versions, flags and data. It also generates the requests that create the
+ * znodes that the test requests use.
  */
 final class ZkRequestTestCases {
   /** The ACL of a user that no test authenticates as. */
@@ -210,7 +211,10 @@ final class ZkRequestTestCases {
     return ops;
   }
 
-  /** Returns the test cases for create requests that are also allowed inside a multi. */
+  /**
+   * Returns the test requests for a create opcode, limited to those that may also be sent inside a
+   * multi.
+   */
   static List<RawZkRequest> creationsInMulti(int type) {
     List<RawZkRequest> ops = new ArrayList<>();
     for (String path : paths()) {

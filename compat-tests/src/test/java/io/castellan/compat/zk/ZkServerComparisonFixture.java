@@ -40,16 +40,18 @@ final class ZkServerComparisonFixture implements AutoCloseable {
   }
 
   /**
-   * Starts both servers on prepared files.
+   * Starts an Apache ZooKeeper server and a Castellan server, after letting the caller write files
+   * into their directories.
    *
-   * @param prepare receives each server's directory, which will contain {@code data}
+   * @param prepare receives each server's directory, which is the parent of the {@code data}
+   *     directory
    */
   ZkServerComparisonFixture(String name, Consumer<Path> prepare, String... lines) {
     this(name, prepare, List.of(lines), List.of());
   }
 
   /**
-   * Starts both servers with system properties.
+   * Starts an Apache ZooKeeper server and a Castellan server with the given system properties.
    *
    * @param flags options for both JVMs, as {@code -Dname=value}
    */

@@ -83,8 +83,8 @@ class ZkValidationOrderTest {
     sections.add(
         new Section("remaining nodes", List.of(RawZkRequestFactory.read(12, "/t", false))));
     ZkRequestTestCases.quotas().forEach(op -> sections.add(new Section("quota", List.of(op))));
-    // The malformed requests come last, because Apache ZooKeeper logs some of them as transactions,
-    // after which the zxids differ.
+    // Send the malformed requests last. Apache ZooKeeper logs some of them as transactions and
+    // Castellan does not, so the two servers' zxids differ from then on.
     sections.add(new Section(MALFORMED_SECTION, ZkRequestTestCases.malformed()));
     return sections;
   }
@@ -98,8 +98,9 @@ class ZkValidationOrderTest {
   }
 
   /**
-   * Builds a multi with the given operation between two that succeed, so that the results before
-   * and after a failed operation are compared too.
+   * Builds a multi of three operations: one that succeeds, the given operation, and another that
+   * would succeed. If the given operation fails, the test can then compare the results reported
+   * before and after it.
    */
   private static RawZkRequest inMulti(RawZkRequest op) {
     return RawZkRequestFactory.multi(
@@ -169,7 +170,10 @@ class ZkValidationOrderTest {
     return op.label().split("[ \\[]", 2)[0];
   }
 
-  /** Formats how often each operation returned each error on both servers. */
+  /**
+   * Formats a table that shows, for each operation and error code, how often Apache ZooKeeper and
+   * Castellan returned that error.
+   */
   private static String table(
       String name,
       List<Section> sections,

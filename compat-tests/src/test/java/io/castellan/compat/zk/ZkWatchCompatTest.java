@@ -308,7 +308,10 @@ class ZkWatchCompatTest {
         });
   }
 
-  /** ZOOKEEPER-4799: a client without READ permission gets no event, and its watch is consumed. */
+  /**
+   * A client without READ permission on a znode is not notified when its watch on that znode
+   * triggers. A one-time watch is still removed (ZOOKEEPER-4799).
+   */
   @Test
   void suppressesEventsWithoutReadPermission() {
     List<String> creatorOnly = List.of("auth::31");

@@ -13,13 +13,14 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The addresses of a client's ZooKeeper servers and the transport that reaches them.
+ * The addresses of a client's ZooKeeper servers, and the Netty transport used to connect to them.
  *
- * @param eventLoops the event loops, of which the client uses one
+ * @param eventLoops the event loop group, from which the client takes one event loop
  * @param channel the channel class, which must match the event loops
  * @param addresses the servers, tried in turn
  * @param description the servers as text, for log lines
- * @param security installs the first handlers of every TCP connection
+ * @param security adds the security handlers, such as TLS, at the start of each TCP connection's
+ *     pipeline
  */
 public record ZkClientConnectionConfig(
     EventLoopGroup eventLoops,

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ZkClientSaslLoginLoader {
   /**
-   * The service name, which both sides include in the DIGEST-MD5 digest along with the server name.
+   * The SASL service name. The client and the server both use it, together with the server name, to
+   * compute the DIGEST-MD5 digest.
    */
   private static final String PROTOCOL = "zookeeper";
 

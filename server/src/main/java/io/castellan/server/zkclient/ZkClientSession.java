@@ -24,18 +24,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the client's ZooKeeper session and replaces it when it expires. It uses one connection at
- * a time. Owned by one event loop, which also runs its connections; {@link #submit}, {@link #close}
- * and the volatile fields may be used from any thread.
+ * a time. One event loop owns this object and its connections. Only {@link #submit}, {@link #close}
+ * and the volatile fields may be used from other threads.
  *
- * <p>Operations wait in {@code unsent} until there is a connection with in-flight capacity, then in
- * {@code sent} for their responses, which arrive in the same order. When a connection breaks, the
- * operations in {@code sent} fail. Those in {@code unsent} wait for the next connection for as long
- * as the session can still be alive.
+ * <p>An operation waits in the {@code unsent} queue until the client is connected and below its
+ * in-flight limit. It then waits in the {@code sent} queue for its response; responses arrive in
+ * request order. When a connection breaks, the sent operations fail. The unsent operations wait for
+ * the next connection, unless the session timeout passes first.
  *
- * <p>Each session has a generation number. The client's callback executor learns of a session
- * expiry later than the event loop does. Operations submitted in between carry the old generation
- * and are rejected, so that nothing meant for the old session, such as an ephemeral node, is
- * applied in the new one.
+ * <p>The application learns of a session expiry later than the event loop does, so it may still
+ * submit operations meant for the old session. Each operation therefore carries its session's
+ * generation number, and is rejected if that number is stale. This prevents, for example, an
+ * ephemeral node from being created in the wrong session.
  */
 final class ZkClientSession {
   private static final Logger log = LoggerFactory.getLogger(ZkClientSession.class);
@@ -69,8 +69,8 @@ final class ZkClientSession {
   private int lastXid;
 
   /**
-   * Whether closing the client has ended all of its sessions on the server: its own session, and
-   * any session that a previous process left behind.
+   * Whether the server has confirmed that no session of this client remains open. This includes a
+   * session left behind by the broker's previous process.
    */
   private boolean closedOnServer;
 
@@ -114,8 +114,8 @@ final class ZkClientSession {
   }
 
   /**
-   * Returns a counter that identifies the newest ZooKeeper session that the client's listener knows
-   * about. The counter changes each time an expired session is replaced.
+   * Returns the session generation that the client's listener was last notified of. The generation
+   * is a counter that changes each time an expired ZooKeeper session is replaced by a new one.
    */
   int knownGeneration() {
     return knownGeneration;
@@ -269,9 +269,9 @@ final class ZkClientSession {
   }
 
   /**
-   * Handles the response to closeSession. When the client is closing a session that a previous
-   * process left behind, only this response confirms the close. If the connection breaks before the
-   * response arrives, the client reconnects and tries again.
+   * Handles the response to closeSession. A session left behind by the broker's previous process
+   * counts as closed only once this response arrives. If the connection breaks first, the client
+   * reconnects and tries to close that session again.
    */
   void onCloseSessionResponse(ZkClientConnection source, ReplyHeader header) {
     if (abandoned != null && header.err() == KeeperError.OK.code()) {
@@ -330,8 +330,9 @@ final class ZkClientSession {
   private <T> void complete(PendingZkClientRequest<T> op, int err, JuteReader reader) {
     ZkOperationResult<T> result;
     if (err == KeeperError.OK.code()) {
-      // Decode before dequeuing: if decoding throws, the operation is still in the sent queue and
-      // fails with the others when the connection closes.
+      // Decode the response before removing the operation from the queue of sent operations. If
+      // decoding throws, the connection is closed, and all operations still in that queue are
+      // failed.
       result = op.read(reader);
     } else {
       KeeperError error = KeeperError.fromCode(err);

@@ -44,7 +44,7 @@ public record ZkClientSettings(
 
   private static final int DEFAULT_MAX_OUTSTANDING = 1 << 16;
 
-  /** Makes a defensive copy of the identities. */
+  /** Makes a defensive copy of the list of auth credentials. */
   public ZkClientSettings {
     identities = List.copyOf(identities);
   }
@@ -80,7 +80,10 @@ public record ZkClientSettings(
         login);
   }
 
-  /** Returns a copy with the given auth info. */
+  /**
+   * Returns a copy of this config with the given credentials, which the client sends in auth
+   * packets.
+   */
   public ZkClientSettings withIdentities(List<Identity> newIdentities) {
     return new ZkClientSettings(
         chroot,

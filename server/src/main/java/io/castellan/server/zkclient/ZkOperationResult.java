@@ -6,11 +6,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a ZooKeeper operation.
  *
- * @param error {@link KeeperError#OK}, the server's error, or one of {@code CONNECTION_LOSS} (sent,
- *     outcome unknown), {@code SESSION_EXPIRED}, {@code AUTH_FAILED}, {@code THROTTLED_OP} (too
- *     many outstanding, not sent) and {@code MARSHALLING_ERROR} (too large, not sent). For a multi,
- *     the error of the operation that failed
- * @param value the response; null after an error, except for a failed multi, whose results it holds
+ * <p>The client itself can report five errors. {@code CONNECTION_LOSS} means that the request was
+ * sent and its outcome is unknown. {@code THROTTLED_OP} means that it was not sent because too many
+ * requests are outstanding, and {@code MARSHALLING_ERROR} that it was too large to send. The other
+ * two are {@code SESSION_EXPIRED} and {@code AUTH_FAILED}.
+ *
+ * @param error {@link KeeperError#OK}, or the error from the server or the client. For a multi, the
+ *     error of the operation that failed
+ * @param value the response, or null after an error. A failed multi still has its response
  */
 public record ZkOperationResult<T>(KeeperError error, @Nullable T value) {
 

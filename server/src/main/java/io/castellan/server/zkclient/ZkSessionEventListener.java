@@ -19,9 +19,9 @@ public interface ZkSessionEventListener {
   void onDisconnected();
 
   /**
-   * Called when the session has expired, along with its ephemeral nodes and watches. The client
-   * creates a new session automatically. Nothing submitted before this call runs in the new
-   * session.
+   * Called when the session has expired, which also removes its ephemeral nodes and watches. The
+   * client creates a new session automatically. Operations that were submitted before this callback
+   * are never sent in the new session.
    */
   void onExpired();
 

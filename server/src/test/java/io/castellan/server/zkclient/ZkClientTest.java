@@ -127,7 +127,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void existsChildAndDataWatchesEachFireOnce() throws Exception {
+  void eachWatchTypeFiresOnlyOnce() throws Exception {
     call(done -> client.exists("/w", true, done::accept));
     create(client, "/w", CreateMode.PERSISTENT);
     assertEquals("NODE_CREATED /w", recorder.next("NODE_"));
@@ -183,7 +183,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void failsOperationSubmittedAfterSessionExpiryButBeforeListenerIsNotified() throws Exception {
+  void operationFailsWithSessionExpiredEvenBeforeListenerIsNotifiedOfExpiry() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     CompletableFuture<KeeperError> late = new CompletableFuture<>();
@@ -416,7 +416,10 @@ final class ZkClientTest {
     volatile ZkSessionCredentials lastCredentials = new ZkSessionCredentials(0, new byte[16]);
     private final BlockingQueue<String> events = new ArrayBlockingQueue<>(1000);
 
-    /** Returns the next notification that starts with a prefix. */
+    /**
+     * Waits for the next client notification whose text starts with {@code prefix}, and discards
+     * the notifications before it.
+     */
     String next(String prefix) throws InterruptedException {
       while (true) {
         String next = events.poll(10, TimeUnit.SECONDS);

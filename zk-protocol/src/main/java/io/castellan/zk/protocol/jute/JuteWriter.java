@@ -85,7 +85,10 @@ public final class JuteWriter {
     return mark;
   }
 
-  /** Fills in the length of what was written since {@link #beginLength} returned {@code mark}. */
+  /**
+   * Completes a length prefix: stores the number of bytes written since {@link #beginLength} at
+   * position {@code mark}, which that method returned.
+   */
   public void endLength(int mark) {
     buf.setInt(mark, buf.writerIndex() - mark - Integer.BYTES);
   }

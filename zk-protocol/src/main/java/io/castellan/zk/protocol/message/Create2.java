@@ -5,8 +5,9 @@ import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
 
 /**
- * The response shared by create2 (opcode 15), createContainer (19) and createTTL (21). The first
- * two use the request of {@link Create}, and createTTL uses that of {@link CreateTtl}.
+ * The response shared by create2 (opcode 15), createContainer (19) and createTTL (21). The request
+ * format of create2 and createContainer is in {@link Create}, and that of createTTL is in {@link
+ * CreateTtl}.
  */
 public final class Create2 {
   private Create2() {}

@@ -83,8 +83,8 @@ public final class Multi {
   }
 
   /**
-   * Reads a create request inside a multi. A null ACL is rejected, because Apache ZooKeeper cannot
-   * decode one in a multi except in a createTTL.
+   * Reads a create request inside a multi, and rejects a null ACL. Apache ZooKeeper also fails to
+   * decode a null ACL there; it accepts one only for a createTTL in a multi.
    */
   private static Create.Request readCreate(JuteReader reader) {
     String path = reader.readStringOrMarker("path");
@@ -110,8 +110,8 @@ public final class Multi {
   }
 
   /**
-   * Converts a createTTL whose flags are not a TTL mode to the equivalent create or
-   * createContainer.
+   * Builds the multi operation for a createTTL request. If the request's flags do not select a TTL
+   * mode, it becomes a plain create or a createContainer.
    */
   private static Part createTtl(CreateTtl.Request create) {
     CreateMode mode = CreateMode.fromFlags(create.flags());

@@ -1,12 +1,12 @@
 /**
- * ZooKeeper's client protocol, with one class per operation that holds its request and response.
+ * ZooKeeper's client protocol. Each operation has one class, which contains the Java records for
+ * its request and response.
  *
- * <p>An empty response has no record, unless one is needed to represent a successful operation in a
- * multi.
+ * <p>A response without fields has a record only if a multi needs it as a result.
  *
- * <p>The records validate only the encoding. Invalid paths and unknown flags are left to the
- * request handlers, which return the protocol's error codes. A null vector is read as an empty
- * list. Where Apache ZooKeeper handles a null string without a decoding error, it is read as {@link
+ * <p>The records validate only the encoding. The request handlers check paths and flags, and return
+ * the protocol's error codes. A null vector is read as an empty list. In fields where Apache
+ * ZooKeeper accepts a null string, a null string is read as {@link
  * io.castellan.zk.protocol.jute.JuteNullStringMarker#MARKER}. As in Apache ZooKeeper, bytes after a
  * complete record are ignored, so that newer peers can append fields.
  *

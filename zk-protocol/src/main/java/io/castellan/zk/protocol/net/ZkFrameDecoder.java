@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  * loop.
  *
  * <p>Each frame is passed on without its length prefix, as a retained {@link ByteBuf} slice that
- * the next handler must release. On a server, the first four bytes may be a command instead of a
- * length. The decoder then passes on a {@link FourLetterWord} or {@link SetTraceMask} and ignores
- * all later input, because the connection is closed after the response.
+ * the next handler must release. On a server, the first four bytes may be a four-letter word
+ * instead of a length. The decoder then passes on a {@link FourLetterWord} or {@link SetTraceMask}
+ * and ignores all later input, because the connection is closed after the response.
  *
- * <p>An invalid length throws a {@link CorruptedFrameException} that names the peer, and all later
- * input is discarded. Memory grows with the bytes received, up to the limit, and never with the
- * declared length.
+ * <p>If a length is invalid, the decoder throws a {@link CorruptedFrameException} that names the
+ * peer, and discards all later input. Memory is allocated only as bytes arrive, so a peer cannot
+ * cause a large allocation just by declaring a large length.
  */
 public final class ZkFrameDecoder extends ByteToMessageDecoder {
   private static final int NO_LENGTH = -1;

@@ -23,7 +23,10 @@ public record ElectionHello(@Nullable Version version, long serverId, List<Strin
   private static final String SEPARATOR = "|";
   private static final int FIXED_BYTES = 2 * Long.BYTES + Integer.BYTES;
 
-  /** The protocol versions of the initial message that include addresses. */
+  /**
+   * The versions of the initial message on the election port. ZooKeeper 3.4's initial message,
+   * which holds only the server id, has no version.
+   */
   public enum Version {
     /**
      * The version of the initial message on the election port that carries one election address.

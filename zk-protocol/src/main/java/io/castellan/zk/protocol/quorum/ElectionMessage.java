@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
  * A leader election notification, which carries a server's vote. It is sent between election ports
  * with a length prefix.
  *
- * <p>The length identifies the sender's release: 28 bytes before 3.4, with no peer epoch; 40 bytes
- * in 3.4, treated as version 0; and 44 or more since 3.5, which adds the sender's configuration.
- * This class writes the last format, which all releases can read.
+ * <p>The length identifies the sender's ZooKeeper release. Before 3.4, a notification has 28 bytes
+ * and no peer epoch. In 3.4, it has 40 bytes and is treated as version 0. Since 3.5, it has at
+ * least 44 bytes and includes the sender's configuration. This class writes the 3.5 format, which
+ * all releases can read.
  *
  * @param state the sender's state
  * @param leader the id of the proposed leader

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record QuorumPacket(
     int type, long zxid, byte @Nullable [] data, @Nullable List<Id> authInfo) {
-  /** The serialized size of a packet without identities, excluding its payload. */
+  /**
+   * The serialized size of a quorum packet's fixed fields, which excludes the payload and any
+   * client identities.
+   */
   public static final int FRAME_BYTES = Integer.BYTES + Long.BYTES + 2 * Integer.BYTES;
 
   /** Returns a packet with no client identities. */

@@ -8,17 +8,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The transaction that closes a session.
  *
- * @param pathsToDelete the session's ephemeral znodes, or null if the transaction has no body, as
- *     before 3.6 (ZOOKEEPER-3145). If null, the znodes that the session owns when the transaction
- *     is applied are deleted
+ * @param pathsToDelete the session's ephemeral znodes. It is null for a transaction without a body,
+ *     as written before ZooKeeper 3.6 (ZOOKEEPER-3145). In that case, the server looks up the
+ *     session's ephemeral znodes when it applies the transaction
  */
 public record CloseSessionTxn(@Nullable List<String> pathsToDelete) implements Txn {
   /**
-   * Reads the body of a closeSession transaction, which older releases omit. Without a body, the
-   * next bytes may be a 12-byte digest, followed in a log by up to three trailing bytes. The digest
-   * starts with its version, 2, which looks like the path count of a body. The reader tells them
-   * apart by size: a body with two paths of at least two characters each cannot fit in 12 to 15
-   * bytes.
+   * Reads the body of a closeSession transaction. Older releases write no body, so the remaining
+   * bytes may instead be a 12-byte digest plus up to three trailing bytes. The first int cannot
+   * tell the two cases apart: a digest starts with its version, 2, and a body with two paths also
+   * starts with 2. The size decides, because a body with two paths needs more than 15 bytes.
    */
   static CloseSessionTxn read(JuteReader reader) {
     int remaining = reader.remaining();

@@ -89,7 +89,7 @@ class ZkElectionWireFormatTest {
   }
 
   @Test
-  void apacheZooKeeperParsesInitialMessage() throws Exception {
+  void apacheZooKeeperParsesCastellansInitialElectionMessage() throws Exception {
     ElectionHello singleAddress =
         new ElectionHello(ElectionHello.Version.V1, 2, List.of("10.0.0.2:3888"));
     assertEquals(
