@@ -251,14 +251,10 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
     loggedBlockers = blockers;
     if (blockers.isEmpty()) {
       log.info(
-          "New groups can now use the consumer (KIP-848), share and streams protocols, because no"
-              + " broker that may be older than Kafka 3.4 remains");
+          "New groups can now use the consumer (KIP-848), share and streams protocols, because no broker that may be older than Kafka 3.4 remains");
     } else {
       log.warn(
-          "New groups cannot use the consumer (KIP-848), share or streams protocol, because the"
-              + " listed brokers may be older than Kafka 3.4 and would lose committed offsets when"
-              + " loading such groups from {}. Upgrade these brokers, or start them if they are"
-              + " down. brokers={}",
+          "New groups cannot use the consumer (KIP-848), share or streams protocol, because the listed brokers may be older than Kafka 3.4 and would lose committed offsets when loading such groups from {}. Upgrade these brokers, or start them if they are down. brokers={}",
           ConsumerOffsetsTopic.NAME,
           blockers);
     }
@@ -273,9 +269,7 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
         && !loggedWithoutShareSupport.containsAll(withoutShareSupport)) {
       loggedWithoutShareSupport = new TreeSet<>(withoutShareSupport);
       log.warn(
-          "Some brokers do not support share groups, so share consumers cannot read partitions that"
-              + " they lead, or whose {} partition they lead. Replace these brokers or move"
-              + " leadership off them. brokers={}",
+          "Some brokers do not support share groups, so share consumers cannot read a partition if one of these brokers leads it or leads the {} partition with its state. Replace these brokers or move leadership off them. brokers={}",
           ShareGroupStateTopic.NAME,
           loggedWithoutShareSupport);
     }

@@ -95,8 +95,7 @@ public final class ZabEpochFiles {
               + acceptedEpoch
               + " is lower than currentEpoch "
               + currentEpoch
-              + ". Restore all of version-2 from one backup or, if the other servers have a leader,"
-              + " move version-2 away to resync from it");
+              + ". Restore all of version-2 from one backup or, if the other servers have a leader, move version-2 away to resync from it");
     }
     if (lastZxid >= 0) {
       if (storedCurrent.isEmpty() || storedCurrent.getAsLong() != currentEpoch) {
@@ -147,8 +146,7 @@ public final class ZabEpochFiles {
             + currentEpoch
             + " is lower than epoch "
             + logEpoch
-            + " of the last logged transaction. Restore all of version-2 from one backup or, if the"
-            + " other servers have a leader, move version-2 away to resync from it");
+            + " of the last logged transaction. Restore all of version-2 from one backup or, if the other servers have a leader, move version-2 away to resync from it");
   }
 
   /**
@@ -184,9 +182,7 @@ public final class ZabEpochFiles {
             + currentEpoch().orElse(-1)
             + " is higher than the ensemble's epoch "
             + epoch
-            + ". If this data directory belongs to another ensemble, move it away to resync from"
-            + " the leader. If the other servers have lost their data instead, keep it: it may be"
-            + " the only copy");
+            + ". If this data directory belongs to another ensemble, move it away to resync from the leader. If the other servers have lost their data instead, keep it: it may be the only copy");
   }
 
   /** Writes and fsyncs acceptedEpoch. */
@@ -206,7 +202,7 @@ public final class ZabEpochFiles {
       if (epoch != null && Files.notExists(file.path())) {
         write(file, epoch);
         log.warn(
-            "An epoch file was deleted and has been written again file={} epoch={}",
+            "A ZooKeeper epoch file was deleted while the server was running; the server has recreated it file={} epoch={}",
             file.path(),
             epoch);
       }
@@ -221,8 +217,7 @@ public final class ZabEpochFiles {
 
   private static void logRebuilt(CheckpointFile file, long epoch) {
     log.warn(
-        "An epoch file was missing, empty or zeroed, and has been rebuilt from the other data files"
-            + " file={} epoch={}",
+        "An epoch file was missing, empty or zeroed, and has been rebuilt from the other data files file={} epoch={}",
         file.path(),
         epoch);
   }
