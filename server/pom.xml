@@ -254,7 +254,7 @@
                     <argument>--target_args=${fuzz}</argument>
                     <argument>--instrumentation_includes=io.castellan.**</argument>
                     <!-- Tracing its comparisons makes ConfigFuzzTest many times slower. -->
-                    <argument>--instrumentation_excludes=io.castellan.server.config.Spelling</argument>
+                    <argument>--instrumentation_excludes=io.castellan.server.config.ConfigNameTypoSuggester</argument>
                     <argument>--custom_hook_includes=io.castellan.**</argument>
                     <argument>-max_total_time=${fuzz.seconds}</argument>
                     <argument>-timeout=60</argument>

@@ -85,7 +85,7 @@ public final class ConfigTable {
 
   /** Returns the known key that an unknown name is probably a misspelling of, or null. */
   public @Nullable String nearest(String unknown) {
-    return Spelling.nearest(unknown, lines.keySet());
+    return ConfigNameTypoSuggester.nearest(unknown, lines.keySet());
   }
 
   // Each key table is loaded on first use, so a server that runs only ZooKeeper never loads the

@@ -90,7 +90,7 @@ public record KeyReport(
     }
     List<String> names = new ArrayList<>(table.names());
     names.addAll(AuthorizerSettings.AUTHORIZER_KEYS);
-    String nearest = Spelling.nearest(plain, names);
+    String nearest = ConfigNameTypoSuggester.nearest(plain, names);
     return nearest == null ? null : name.substring(0, name.length() - plain.length()) + nearest;
   }
 

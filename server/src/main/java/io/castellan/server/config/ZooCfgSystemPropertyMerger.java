@@ -134,7 +134,7 @@ final class ZooCfgSystemPropertyMerger {
         names.add(family + "." + suffix);
       }
     }
-    return names.contains(name) ? null : Spelling.nearest(name, names);
+    return names.contains(name) ? null : ConfigNameTypoSuggester.nearest(name, names);
   }
 
   private static boolean isNumber(ConfigKey key) {

@@ -292,7 +292,7 @@ public final class Partition {
       FollowerPartitionReplicator started =
           new FollowerPartitionReplicator(this, storage, partitionState, context);
       replicator = started;
-      context.fetchers().addPartition(new FollowerPartitionHandle(this, started));
+      context.fetchers().addPartition(new ReplicaFetcherPartitionProxy(this, started));
     }
   }
 

@@ -58,13 +58,13 @@ class FollowerPartitionTest {
    */
   @Test
   void followerDefersWritingPartitionMetadataFileUntilFirstRecordArrives() throws Exception {
-    BlockingQueue<FollowerPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     List<Runnable> diskTasks = Collections.synchronizedList(new ArrayList<>());
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(
             List.of(root), Map.of(), contextWith(followers), diskTasks::add)) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionHandle follower = followers.take();
+      ReplicaFetcherPartitionProxy follower = followers.take();
       Path log = root.resolve("orders-0");
       assertInstanceOf(ReplicaFetcherAction.SendRequest.class, runStep(follower::resume));
       assertInstanceOf(
@@ -89,16 +89,16 @@ class FollowerPartitionTest {
    */
   @Test
   void notifiesFetcherWhenPartitionStopsFollowing() throws Exception {
-    BlockingQueue<FollowerPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers), Runnable::run)) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
-      FollowerPartitionHandle first = followers.take();
+      ReplicaFetcherPartitionProxy first = followers.take();
       assertTrue(first.isCurrent());
       assertEquals(List.of(), abandonedLeaders);
 
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
-      FollowerPartitionHandle second = followers.take();
+      ReplicaFetcherPartitionProxy second = followers.take();
       assertFalse(first.isCurrent());
       assertTrue(second.isCurrent());
       assertEquals(List.of(LEADER), abandonedLeaders);
@@ -108,7 +108,7 @@ class FollowerPartitionTest {
       assertEquals(List.of(LEADER, LEADER), abandonedLeaders);
 
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 4));
-      FollowerPartitionHandle last = followers.take();
+      ReplicaFetcherPartitionProxy last = followers.take();
       ReplicaManagerFixture.await(broker.replicaManager.stopReplica(ORDERS, 4, false));
       assertFalse(last.isCurrent());
       assertEquals(List.of(LEADER, LEADER, LEADER), abandonedLeaders);
@@ -122,7 +122,7 @@ class FollowerPartitionTest {
    */
   @Test
   void fetcherIgnoresPartitionAddedWithOlderLeaderEpoch() throws Exception {
-    BlockingQueue<FollowerPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     BlockingQueue<Integer> connectAttempts = new LinkedBlockingQueue<>();
     try (NettyTransport transport = NettyTransport.open("test-io", 1);
         ReplicaManagerFixture broker =
@@ -148,7 +148,7 @@ class FollowerPartitionTest {
                 () -> -1L)) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
-      FollowerPartitionHandle stale = followers.take();
+      ReplicaFetcherPartitionProxy stale = followers.take();
       fetchers.addPartition(followers.take());
       fetchers.addPartition(stale);
       transport.eventLoops().submit(connectAttempts::clear).get();
@@ -167,11 +167,11 @@ class FollowerPartitionTest {
    */
   @Test
   void replicatesFromLeaderWhoseLogStartOffsetIsInsideBatch() throws Exception {
-    BlockingQueue<FollowerPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionHandle follower = followers.take();
+      ReplicaFetcherPartitionProxy follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       assertFetchesFrom(2, runStep(callback -> follower.onOutOfRange(2, 3, callback)));
 
@@ -195,12 +195,12 @@ class FollowerPartitionTest {
    */
   @Test
   void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
-    BlockingQueue<FollowerPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     Map<String, String> config = Map.of("segment.bytes", "200");
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), config, contextWith(followers))) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1, config));
-      FollowerPartitionHandle follower = followers.take();
+      ReplicaFetcherPartitionProxy follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 10, 1);
     }
@@ -209,7 +209,7 @@ class FollowerPartitionTest {
     ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), config, contextWith(followers));
     assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2, config));
-    FollowerPartitionHandle follower = followers.take();
+    ReplicaFetcherPartitionProxy follower = followers.take();
     assertFetchesFrom(10, runStep(follower::resume));
     assertFetchesFrom(
         5, runStep(callback -> follower.onDiverging(new LeaderEpochEndOffset(1, 5), callback)));
@@ -228,12 +228,12 @@ class FollowerPartitionTest {
 
   @Test
   void resumesFetchingOnceDiskHasSpace() throws Exception {
-    BlockingQueue<FollowerPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionHandle follower = followers.take();
+      ReplicaFetcherPartitionProxy follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 1, 1);
       disk.setFreeSpace(10);
@@ -256,12 +256,12 @@ class FollowerPartitionTest {
    */
   @Test
   void backsOffInsteadOfBlockingFetcherOnFullDisk() throws Exception {
-    BlockingQueue<FollowerPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      FollowerPartitionHandle follower = followers.take();
+      ReplicaFetcherPartitionProxy follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 10, 1);
       disk.failWhen(
@@ -285,14 +285,14 @@ class FollowerPartitionTest {
 
   /** Passes records of one leader epoch to the follower, one record per Fetch response. */
   private static void replicate(
-      FollowerPartitionHandle follower, long from, long until, int epoch) {
+      ReplicaFetcherPartitionProxy follower, long from, long until, int epoch) {
     for (long offset = from; offset < until; offset++) {
       assertFetchesFrom(offset + 1, send(follower, offset, epoch));
     }
   }
 
   private static ReplicaFetcherAction send(
-      FollowerPartitionHandle follower, long offset, int epoch) {
+      ReplicaFetcherPartitionProxy follower, long offset, int epoch) {
     ByteBuf records = Unpooled.buffer();
     new RecordBatchBuilder(records)
         .baseOffset(offset)
@@ -333,7 +333,7 @@ class FollowerPartitionTest {
   }
 
   private PartitionReplicationContext contextWith(
-      BlockingQueue<FollowerPartitionHandle> followers) {
+      BlockingQueue<ReplicaFetcherPartitionProxy> followers) {
     PartitionReplicationContext standalone = TestReplicaManagerFactory.STANDALONE;
     return new PartitionReplicationContext(
         standalone.maxLagMs(),
@@ -346,7 +346,7 @@ class FollowerPartitionTest {
           }
 
           @Override
-          public void addPartition(FollowerPartitionHandle follower) {
+          public void addPartition(ReplicaFetcherPartitionProxy follower) {
             followers.add(follower);
           }
 

@@ -24,7 +24,7 @@ public final class TestReplicaManagerFactory {
             }
 
             @Override
-            public void addPartition(FollowerPartitionHandle follower) {}
+            public void addPartition(ReplicaFetcherPartitionProxy follower) {}
 
             @Override
             public void onPartitionRemoved(TopicPartition partition, int leader) {}

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.replication.fetcher;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.partition.FollowerPartitionHandle;
+import io.castellan.server.kafka.partition.ReplicaFetcherPartitionProxy;
 import io.castellan.server.kafka.partition.ReplicaFetcherService;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -66,7 +66,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   }
 
   @Override
-  public void addPartition(FollowerPartitionHandle follower) {
+  public void addPartition(ReplicaFetcherPartitionProxy follower) {
     if (shuttingDown && !follower.isInIsr(config.brokerId())) {
       return;
     }

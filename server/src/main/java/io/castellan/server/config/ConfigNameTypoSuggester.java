@@ -5,8 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Suggests the known name that a misspelled name was meant to be. */
-final class Spelling {
-  private Spelling() {}
+final class ConfigNameTypoSuggester {
+  private ConfigNameTypoSuggester() {}
 
   /**
    * Returns the closest name within an edit distance of a third of the unknown name's length (at

@@ -14,11 +14,11 @@ import java.util.function.Function;
  * <p>Each method with a callback passes a leader's response to the partition's lane and reports the
  * next action from there. Only one such call may be in flight.
  */
-public final class FollowerPartitionHandle {
+public final class ReplicaFetcherPartitionProxy {
   private final Partition partition;
   private final FollowerPartitionReplicator replicator;
 
-  FollowerPartitionHandle(Partition partition, FollowerPartitionReplicator replicator) {
+  ReplicaFetcherPartitionProxy(Partition partition, FollowerPartitionReplicator replicator) {
     this.partition = partition;
     this.replicator = replicator;
   }

@@ -33,7 +33,7 @@ import org.apache.kafka.common.config.ConfigResource;
 // map lookups never return null, because each admin result is read only with the keys that were
 // requested
 @SuppressWarnings("NullAway")
-public final class PartitionLogAdminTestClient {
+public final class LogAdminOperationsTestProgram {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
   private static final String SMALL_SEGMENTS = "6000";
@@ -42,7 +42,7 @@ public final class PartitionLogAdminTestClient {
   private final String bootstrap;
   private final Map<String, String> directoryLabels;
 
-  private PartitionLogAdminTestClient(
+  private LogAdminOperationsTestProgram(
       Admin admin, String bootstrap, Map<String, String> directoryLabels) {
     this.admin = admin;
     this.bootstrap = bootstrap;
@@ -51,8 +51,8 @@ public final class PartitionLogAdminTestClient {
 
   public static void main(String[] args) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", args[0]))) {
-      PartitionLogAdminTestClient scenario =
-          new PartitionLogAdminTestClient(admin, args[0], Map.of(args[1], "A", args[2], "B"));
+      LogAdminOperationsTestProgram scenario =
+          new LogAdminOperationsTestProgram(admin, args[0], Map.of(args[1], "A", args[2], "B"));
       scenario.createTopicsForFileComparison();
       scenario.deleteRecords();
       scenario.changeConfig();
