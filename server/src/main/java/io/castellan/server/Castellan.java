@@ -1,9 +1,6 @@
 package io.castellan.server;
 
-import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.KeyReport;
-import io.castellan.server.config.ZooCfg;
 import io.castellan.server.metrics.CastellanVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -103,22 +100,12 @@ public final class Castellan {
 
   private static void run(CommandLine commandLine) throws Exception {
     long startNanos = System.nanoTime();
-    Path zooFile = commandLine.zooCfg();
-    Path brokerFile = commandLine.serverProperties();
-    ZooCfg zooKeeper = zooFile == null ? null : ZooCfg.load(zooFile, systemProperties());
-    BrokerConfig broker =
-        brokerFile == null ? null : BrokerConfig.load(brokerFile, commandLine.overrides());
+    ServerConfig config = ServerConfig.load(commandLine, System.getenv(), systemProperties());
 
     Logger log = LoggerFactory.getLogger(Castellan.class);
     log.info("Starting Castellan version={} java={}", CastellanVersion.TEXT, Runtime.version());
-    if (zooKeeper != null) {
-      logWarnings(log, zooFile, zooKeeper.report());
-      if (zooKeeper.ensemble() == null && !zooKeeper.servers().isEmpty()) {
-        log.warn("{}: only one server is listed, so ZooKeeper runs in standalone mode", zooFile);
-      }
-    }
-    if (broker != null) {
-      logWarnings(log, brokerFile, broker.report());
+    for (String line : config.warnings()) {
+      log.warn("{}", line);
     }
     CompletableFuture<Optional<Node>> started = new CompletableFuture<>();
     AtomicBoolean interrupted = new AtomicBoolean();
@@ -133,7 +120,7 @@ public final class Castellan {
             new Thread(() -> shutDown(log, interrupt, started), "castellan-shutdown-hook"));
     Node node;
     try {
-      node = Node.start(zooKeeper, broker);
+      node = Node.start(config.zooKeeper(), config.broker());
       started.complete(Optional.of(node));
     } catch (Exception e) {
       if (interrupted.get()) {
@@ -239,18 +226,6 @@ public final class Castellan {
           e.toString());
     }
     return null;
-  }
-
-  private static void logWarnings(Logger log, @Nullable Path file, KeyReport report) {
-    for (String line : report.warnings()) {
-      log.warn("{}", line);
-    }
-    for (String line : report.unknown()) {
-      log.warn("{}: {}", file, line);
-    }
-    for (String line : report.withoutEffectLines()) {
-      log.warn("{}: {}", file, line);
-    }
   }
 
   private static @Nullable Path readyFile() {
