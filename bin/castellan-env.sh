@@ -148,6 +148,7 @@ make_dist() {
   [ ! -f "$castellan_dist/current" ] || read -r previous <"$castellan_dist/current" || true
   mkdir -p "$castellan_dist/$name/lib" || return 1
   cp "$castellan_target"/lib/*.jar "$castellan_dist/$name/lib/" || return 1
+  [ ! -d "$castellan_target/resolver-lib" ] || cp -R "$castellan_target/resolver-lib" "$castellan_dist/$name/lib/resolver" || return 1
   cp "$castellan_target/castellan-server.jar" "$castellan_dist/$name/" || return 1
   version=$(sed -n '/<artifactId>castellan</,/<version>/s/.*<version>\(.*\)<.*/\1/p' "$CASTELLAN_HOME/pom.xml")
   [ ! -e "$CASTELLAN_HOME/.git" ] || commit=$(git -C "$CASTELLAN_HOME" describe --always --dirty --exclude '*' 2>/dev/null || true)
@@ -233,8 +234,8 @@ archive_is_due() {
   [ "$jar" != "$castellan_jar" ] || [ "$stamp" -nt "$castellan_jar" ] || [ "$stamp" -ot "$castellan_jar" ]
 }
 
-# Sets castellan_jar, castellan_archive, castellan_version and archive_flags. Builds only where there is no build: a server that comes back at
-# night must neither wait for Maven nor become another release, because somebody has fetched newer sources.
+# Sets castellan_jar, castellan_resolver_lib, castellan_archive, castellan_version and archive_flags. Builds only where there is no build: a
+# server that comes back at night must neither wait for Maven nor become another release, because somebody has fetched newer sources.
 ensure_built() {
   local name
   if ! dist_is_whole; then
@@ -244,6 +245,7 @@ ensure_built() {
   fi
   read -r name <"$castellan_dist/current"
   castellan_jar=$castellan_dist/$name/castellan-server.jar
+  castellan_resolver_lib=$castellan_dist/$name/lib/resolver
   castellan_archive=$castellan_dist/$name/classes-$java_id.jsa
   read -r castellan_version <"$castellan_dist/$name/version"
   find_rejected_flags "$castellan_dist/$name/rejected-flags-$java_id"
