@@ -39,6 +39,7 @@
     <mapdb.eclipse-collections.version>10.4.0</mapdb.eclipse-collections.version>
     <mapdb.guava.version>33.4.0-jre</mapdb.guava.version>
     <mapdb.elsa.version>3.0.0-M5</mapdb.elsa.version>
+    <jose4j.version>0.9.7</jose4j.version>
     <re2j.version>1.8</re2j.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.20</logback.version>
@@ -96,6 +97,12 @@
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>${re2j.version}</version>
+      </dependency>
+      <!-- Verifies signed OAUTHBEARER tokens. Apache Kafka uses it too. Its classes load only if a listener is configured for them. -->
+      <dependency>
+        <groupId>org.bitbucket.b_c</groupId>
+        <artifactId>jose4j</artifactId>
+        <version>${jose4j.version}</version>
       </dependency>
       <!-- Stores derived state, such as coordinator checkpoints, with a write-ahead log. It is maintained by its author, and
            its classes load when the first store is opened, so it adds nothing to the start. Its dependencies are version
