@@ -10,6 +10,7 @@ import io.castellan.server.config.ZooNodeKinds;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.metrics.MetricsSource;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.ServerSocketListener;
 import io.castellan.server.net.YieldingEventLoopExecutor;
@@ -61,6 +62,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -571,6 +573,12 @@ public final class ZooKeeperServer implements AutoCloseable {
   /** Returns the address of the Prometheus endpoint, or null if it is disabled. */
   public @Nullable InetSocketAddress prometheusAddress() {
     return adminServices == null ? null : adminServices.prometheusAddress();
+  }
+
+  /** Returns the server's metrics. */
+  public MetricsSource metrics() {
+    return Objects.requireNonNull(adminServices, "The ZooKeeper server has not been started")
+        .metrics();
   }
 
   private ZkClientPortListener boundListener() {

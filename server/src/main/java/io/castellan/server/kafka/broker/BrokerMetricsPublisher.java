@@ -13,8 +13,11 @@ import io.castellan.server.kafka.metrics.StoragePrometheusMetrics;
 import io.castellan.server.kafka.metrics.jmx.ClusterImageGauges;
 import io.castellan.server.kafka.metrics.jmx.KafkaCompatibleMBeans;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
+import io.castellan.server.metrics.MetricsSource;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +59,7 @@ final class BrokerMetricsPublisher {
     }
   }
 
-  void start(
+  MetricsSource start(
       BrokerNetworkLayer network,
       BrokerLifecycle lifecycle,
       BrokerStorageLayer storage,
@@ -71,31 +74,32 @@ final class BrokerMetricsPublisher {
     MetadataCache metadataCache = lifecycle.metadataCache();
     ClusterImageGauges cluster =
         new ClusterImageGauges(metadataCache.brokerId(), metadataCache::image);
+    Supplier<BrokerPrometheusMetrics> metrics =
+        () ->
+            new BrokerPrometheusMetrics(
+                new NetworkPrometheusMetrics(network.apiTable(), network.clients()),
+                topicStats,
+                new StoragePrometheusMetrics(
+                    storage.partitions(),
+                    storage.directories(),
+                    lifecycle.replicationStats(),
+                    storage.cleaner()),
+                new ControllerAndZkPrometheusMetrics(
+                    cluster::isController,
+                    cluster::offlinePartitionCount,
+                    cluster::offlineReplicaCount,
+                    lifecycle.sessionStats()),
+                network.quotas(),
+                lateTransactions::partitionCount,
+                coordinators::unreadableRecordCount,
+                telemetry);
     if (metricsPort != null) {
-      BrokerPrometheusMetrics metrics =
-          new BrokerPrometheusMetrics(
-              new NetworkPrometheusMetrics(network.apiTable(), network.clients()),
-              topicStats,
-              new StoragePrometheusMetrics(
-                  storage.partitions(),
-                  storage.directories(),
-                  lifecycle.replicationStats(),
-                  storage.cleaner()),
-              new ControllerAndZkPrometheusMetrics(
-                  cluster::isController,
-                  cluster::offlinePartitionCount,
-                  cluster::offlineReplicaCount,
-                  lifecycle.sessionStats()),
-              network.quotas(),
-              lateTransactions::partitionCount,
-              coordinators::unreadableRecordCount,
-              telemetry);
       BrokerMetricsHttpServer http =
           runtime.add(
               new BrokerMetricsHttpServer(
                   network.transport(),
                   new InetSocketAddress(metricsPort),
-                  metrics,
+                  metrics.get(),
                   coordinators.groupReports()));
       log.info("Metrics endpoint started address={} path=/metrics", http.address());
     }
@@ -114,5 +118,10 @@ final class BrokerMetricsPublisher {
             lifecycle.sessionStats(),
             network.transport()::threadIds);
     runtime.addMaintenanceTask(beans.createManager(runtime.maintenanceLane())).start();
+    return () -> {
+      CompletableFuture<String> text = new CompletableFuture<>();
+      coordinators.groupReports().collect(groups -> text.complete(metrics.get().render(groups)));
+      return text;
+    };
   }
 }

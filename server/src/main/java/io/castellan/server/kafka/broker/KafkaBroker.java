@@ -21,6 +21,7 @@ import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.metrics.MetricsSource;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import java.net.InetSocketAddress;
@@ -72,6 +73,7 @@ public final class KafkaBroker implements AutoCloseable {
   private final ReverseOrderResourceCloser locks = new ReverseOrderResourceCloser();
 
   private @Nullable BrokerListenerManager listeners;
+  private @Nullable MetricsSource metrics;
 
   private KafkaBroker(BrokerConfig config, BrokerResourceManager runtime) {
     this.config = config;
@@ -203,7 +205,7 @@ public final class KafkaBroker implements AutoCloseable {
     join(lifecycle, replicas, controllerRequests, network, directories);
 
     // Start monitoring, and only then begin to serve clients.
-    monitoring.start(network, lifecycle, storage, coordinators);
+    metrics = monitoring.start(network, lifecycle, storage, coordinators);
     serving.add(() -> await(replication.controlledShutdown()));
     network.open(maintenanceLane);
     log.info(
@@ -317,6 +319,11 @@ public final class KafkaBroker implements AutoCloseable {
   /** Returns the endpoints that the broker currently advertises. Callable from any thread. */
   public List<BrokerEndpoint> advertisedListeners() {
     return listeners().advertised();
+  }
+
+  /** Returns the broker's metrics. */
+  public MetricsSource metrics() {
+    return Objects.requireNonNull(metrics, "The broker has not started");
   }
 
   private BrokerListenerManager listeners() {

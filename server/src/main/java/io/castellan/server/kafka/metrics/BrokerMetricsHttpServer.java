@@ -3,6 +3,7 @@ package io.castellan.server.kafka.metrics;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.http.HttpRequestContext;
 import io.castellan.server.http.HttpRequestHandler;
+import io.castellan.server.metrics.JvmMetrics;
 import io.castellan.server.metrics.PrometheusTextWriter;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
@@ -54,8 +55,12 @@ public final class BrokerMetricsHttpServer implements HttpRequestHandler, AutoCl
     switch (request.method()) {
       case "GET", "HEAD" ->
           groups.collect(
-              snapshot ->
-                  request.respond(OK, PrometheusTextWriter.CONTENT_TYPE, metrics.render(snapshot)));
+              snapshot -> {
+                PrometheusTextWriter jvm = new PrometheusTextWriter();
+                JvmMetrics.addTo(jvm);
+                request.respond(
+                    OK, PrometheusTextWriter.CONTENT_TYPE, metrics.render(snapshot) + jvm);
+              });
       default -> request.respond(METHOD_NOT_ALLOWED, null, "");
     }
   }

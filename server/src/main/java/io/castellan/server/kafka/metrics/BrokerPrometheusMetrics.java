@@ -4,7 +4,6 @@ import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
-import io.castellan.server.metrics.JvmMetrics;
 import io.castellan.server.metrics.PrometheusTextWriter;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
@@ -83,7 +82,6 @@ public final class BrokerPrometheusMetrics {
     if (telemetry != null) {
       ClientTelemetryExporter.addTo(text, telemetry);
     }
-    JvmMetrics.addTo(text);
     return text.toString();
   }
 

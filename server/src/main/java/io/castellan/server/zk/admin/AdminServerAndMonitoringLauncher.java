@@ -6,6 +6,8 @@ import io.castellan.server.config.ZooMonitoring;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.metrics.MetricsSource;
+import io.castellan.server.metrics.PrometheusTextWriter;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
@@ -15,6 +17,7 @@ import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.ZnodeTree;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -118,6 +121,18 @@ public final class AdminServerAndMonitoringLauncher implements AutoCloseable {
         new JvmPauseMonitor(lane, monitoring, new JvmPauseMetrics(context.metrics().registry()));
     lane.execute(monitor::sleep);
     lane.start();
+  }
+
+  /** Returns the server's metrics. */
+  public MetricsSource metrics() {
+    return () -> {
+      CompletableFuture<String> text = new CompletableFuture<>();
+      context.query(
+          context::readMetrics,
+          snapshot -> text.complete(new PrometheusTextWriter().add(snapshot).toString()),
+          () -> text.complete(""));
+      return text;
+    };
   }
 
   /** Returns the AdminServer's address, or null if it is disabled. */
