@@ -45,6 +45,9 @@
     <logback.version>1.5.20</logback.version>
     <jackson.version>2.20.1</jackson.version>
     <jspecify.version>1.0.0</jspecify.version>
+    <mima.version>2.4.48</mima.version>
+    <mima.maven.version>3.9.16</mima.maven.version>
+    <mima.plexus-utils.version>3.6.1</mima.plexus-utils.version>
     <junit.version>6.0.1</junit.version>
     <archunit.version>1.4.1</archunit.version>
     <japicmp.version>0.27.0</japicmp.version>
@@ -177,6 +180,39 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <!-- Downloads Apache's client tools with the user's Maven settings. Only `castellan tools` loads it, never the server. -->
+      <dependency>
+        <groupId>eu.maveniverse.maven.mima</groupId>
+        <artifactId>context</artifactId>
+        <version>${mima.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>eu.maveniverse.maven.mima.runtime</groupId>
+        <artifactId>standalone-static</artifactId>
+        <version>${mima.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>com.google.errorprone</groupId>
+            <artifactId>error_prone_annotations</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <!-- MIMA's dependencies disagree on the versions of these three. -->
+      <dependency>
+        <groupId>org.apache.maven</groupId>
+        <artifactId>maven-resolver-provider</artifactId>
+        <version>${mima.maven.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.maven</groupId>
+        <artifactId>maven-model-builder</artifactId>
+        <version>${mima.maven.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.codehaus.plexus</groupId>
+        <artifactId>plexus-utils</artifactId>
+        <version>${mima.plexus-utils.version}</version>
       </dependency>
       <!-- Tests only, from here on. -->
       <dependency>
