@@ -58,6 +58,7 @@ public record ZooCfg(
           source.values(),
           dynamicConfig,
           systemProperties,
+          null,
           file,
           source.textWithoutSecrets(),
           diagnostics);
@@ -76,13 +77,39 @@ public record ZooCfg(
   public static ZooCfg of(Map<String, String> entries, Map<String, String> systemProperties) {
     ZkDynamicConfigFile.Contents dynamicConfig =
         new ZkDynamicConfigFile.Contents(Membership.of(entries), null);
-    return of(entries, dynamicConfig, systemProperties, null, "", ConfigFileDiagnostics.NONE);
+    return of(entries, dynamicConfig, systemProperties, null, null, "", ConfigFileDiagnostics.NONE);
+  }
+
+  /**
+   * Parses the entries of a zoo.cfg for the server with the given id, without reading a myid file.
+   *
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static ZooCfg of(
+      Map<String, String> entries, Map<String, String> systemProperties, long myId) {
+    return of(entries, Membership.of(entries), systemProperties, myId);
+  }
+
+  /**
+   * Parses the entries of a zoo.cfg for the server with the given id, with the given membership in
+   * place of {@code server.N} entries.
+   *
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static ZooCfg of(
+      Map<String, String> entries,
+      Membership membership,
+      Map<String, String> systemProperties,
+      long myId) {
+    ZkDynamicConfigFile.Contents dynamicConfig = new ZkDynamicConfigFile.Contents(membership, null);
+    return of(entries, dynamicConfig, systemProperties, myId, null, "", ConfigFileDiagnostics.NONE);
   }
 
   private static ZooCfg of(
       Map<String, String> entries,
       ZkDynamicConfigFile.Contents dynamicConfig,
       Map<String, String> systemProperties,
+      @Nullable Long myId,
       @Nullable Path file,
       String text,
       ConfigFileDiagnostics diagnostics) {
@@ -98,6 +125,7 @@ public record ZooCfg(
             dynamicConfig.membership(),
             PendingReconfigFile.latestProposal(dynamicConfig, disk.dataDir()),
             disk.dataDir(),
+            myId,
             warnings::add);
     ZooTls tls = ZooTls.of(settings);
     return new ZooCfg(

@@ -2,7 +2,6 @@ package io.castellan.server.config;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,12 +43,17 @@ public record ZooEnsemble(
    */
   private static final int MIN_COMMIT_LOG_COUNT = 500;
 
-  /** Returns the ensemble config, or null for a standalone server. */
+  /**
+   * Returns the ensemble config, or null for a standalone server.
+   *
+   * @param myId this server's id, or null to read it from the myid file
+   */
   static @Nullable ZooEnsemble of(
       Settings settings,
       Membership membership,
       @Nullable Membership proposed,
       Path dataDir,
+      @Nullable Long myId,
       Consumer<String> warnings) {
     List<ServerLine> servers = membership.servers();
     boolean standalone =
@@ -74,7 +78,7 @@ public record ZooEnsemble(
           "All voting servers have weight 0. Give at least one a positive weight");
     }
     return new ZooEnsemble(
-        own(membership, dataDir, warnings),
+        own(membership, dataDir, myId, warnings),
         membership,
         proposed != null && proposed.version() > membership.version() ? proposed : null,
         requiredTicks(settings, "initLimit"),
@@ -126,8 +130,15 @@ public record ZooEnsemble(
     return ticks;
   }
 
-  private static ServerLine own(Membership membership, Path dataDir, Consumer<String> warnings) {
+  private static ServerLine own(
+      Membership membership, Path dataDir, @Nullable Long myId, Consumer<String> warnings) {
     List<Long> ids = membership.servers().stream().map(ServerLine::id).toList();
-    return Objects.requireNonNull(membership.find(MyIdFile.read(dataDir, ids, warnings)));
+    long id = myId != null ? myId : MyIdFile.read(dataDir, ids, warnings);
+    ServerLine own = membership.find(id);
+    if (own == null) {
+      throw new ConfigException(
+          "The server id " + id + " is not the id of any server line. Use one of " + ids);
+    }
+    return own;
   }
 }
