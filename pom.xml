@@ -22,6 +22,7 @@
     <module>zk-protocol</module>
     <module>kafka-protocol</module>
     <module>server</module>
+    <module>testkit</module>
     <module>compat-tests</module>
   </modules>
 
@@ -51,6 +52,7 @@
     <junit.version>6.0.1</junit.version>
     <archunit.version>1.4.1</archunit.version>
     <japicmp.version>0.27.0</japicmp.version>
+    <testcontainers.version>2.0.5</testcontainers.version>
     <jazzer.version>0.30.0</jazzer.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.12.12</nullaway.version>
@@ -215,6 +217,12 @@
         <version>${mima.plexus-utils.version}</version>
       </dependency>
       <!-- Tests only, from here on. -->
+      <!-- The base class of the test kit's container. A project that uses the container brings its own version. -->
+      <dependency>
+        <groupId>org.testcontainers</groupId>
+        <artifactId>testcontainers</artifactId>
+        <version>${testcontainers.version}</version>
+      </dependency>
       <dependency>
         <groupId>org.junit</groupId>
         <artifactId>junit-bom</artifactId>
