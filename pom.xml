@@ -46,6 +46,7 @@
     <logback.version>1.5.20</logback.version>
     <jackson.version>2.20.1</jackson.version>
     <jspecify.version>1.0.0</jspecify.version>
+    <snakeyaml.version>2.5</snakeyaml.version>
     <mima.version>2.4.48</mima.version>
     <mima.maven.version>3.9.16</mima.maven.version>
     <mima.plexus-utils.version>3.6.1</mima.plexus-utils.version>
@@ -253,6 +254,13 @@
             <artifactId>jaxb-runtime</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <!-- Reads the compose files and the rendered Helm chart. -->
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
+        <scope>test</scope>
       </dependency>
       <!-- Apache Kafka's codecs and schemas, as the reference in tests. -->
       <dependency>
