@@ -30,7 +30,8 @@ public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> wo
     if (texts == TextRelease.R3_4 && !settings.isSet(WHITELIST)) {
       return new FourLetterWhitelist(texts, true, NOT_IN_3_4);
     }
-    Set<String> words = new TreeSet<>();
+    // As in Apache ZooKeeper, srvr is always allowed, because "zkServer.sh status" sends it.
+    Set<String> words = new TreeSet<>(Set.of("srvr"));
     for (String word : settings.getText(WHITELIST).split(",", -1)) {
       if (!word.isBlank()) {
         words.add(word.trim());

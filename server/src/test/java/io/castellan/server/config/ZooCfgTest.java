@@ -320,6 +320,13 @@ class ZooCfgTest {
   }
 
   @Test
+  void srvrIsAllowedEvenIfTheWhitelistOmitsIt() {
+    FourLetterWhitelist words = with(Map.of("4lw.commands.whitelist", "ruok")).fourLetterWords();
+    assertTrue(words.allows("srvr"));
+    assertFalse(words.allows("stat"));
+  }
+
+  @Test
   void defaultFourLetterWordWhitelistDependsOnEmulatedZooKeeperVersion() {
     FourLetterWhitelist old = with(Map.of("castellan.4lw.texts", "3.4")).fourLetterWords();
     assertTrue(old.allows("stat"));
