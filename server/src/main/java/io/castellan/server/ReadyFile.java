@@ -1,0 +1,45 @@
+package io.castellan.server;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.ZooCfg;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The contents of the file that {@code -Dcastellan.readyFile} names. The first line is the pid.
+ * Each other line, {@code SIDE plaintext|tls HOST PORT}, is an address for a health check to probe,
+ * so that the container image's shell script need not parse the configuration.
+ */
+final class ReadyFile {
+  private ReadyFile() {}
+
+  static String contents(long pid, @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
+    StringBuilder text = new StringBuilder().append(pid).append('\n');
+    if (zooKeeper != null && zooKeeper.listener().port() >= 0) {
+      append(text, "ZooKeeper", false, zooKeeper.listener().host(), zooKeeper.listener().port());
+    } else if (zooKeeper != null) {
+      append(text, "ZooKeeper", true, zooKeeper.tls().host(), zooKeeper.tls().port());
+    }
+    if (broker != null) {
+      // The inter-broker listener is the only one that cannot be removed at run time.
+      ListenerSettings settings = broker.listeners();
+      for (Endpoint listener : settings.listeners()) {
+        if (listener.name().equals(settings.interBroker())) {
+          boolean tls = settings.protocols().getOrDefault(listener.name(), "").endsWith("SSL");
+          append(text, "Kafka", tls, listener.host(), listener.port());
+        }
+      }
+    }
+    return text.toString();
+  }
+
+  private static void append(StringBuilder text, String side, boolean tls, String host, int port) {
+    if (port == 0) {
+      return; // The operating system chose the port.
+    }
+    boolean allInterfaces = host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
+    text.append(side).append(tls ? " tls " : " plaintext ");
+    text.append(allInterfaces ? "127.0.0.1" : host).append(' ').append(port).append('\n');
+  }
+}
