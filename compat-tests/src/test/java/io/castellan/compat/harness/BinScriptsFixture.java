@@ -33,9 +33,9 @@ public final class BinScriptsFixture {
    */
   public static BinScriptsFixture create(Path home) {
     try {
-      Path bin = Files.createDirectory(home.resolve("bin"));
+      Path bin = home.resolve("bin");
       Path source = CastellanProcessLauncher.home().resolve("bin");
-      try (Stream<Path> scripts = Files.list(source)) {
+      try (Stream<Path> scripts = Files.walk(source)) {
         for (Path script : scripts.toList()) {
           Path copy = bin.resolve(source.relativize(script));
           Files.copy(script, copy, StandardCopyOption.COPY_ATTRIBUTES);
@@ -46,6 +46,8 @@ public final class BinScriptsFixture {
       Path build = Files.createDirectories(target.resolve("dist").resolve(BUILD));
       writeJar(target.resolve("castellan-server.jar"));
       writeJar(build.resolve("castellan-server.jar"));
+      Files.createSymbolicLink(
+          Files.createDirectory(build.resolve("lib")).resolve("resolver"), resolverJars());
       Files.writeString(build.resolve("version"), BUILD + "\n");
       // Create the marker file that tells the start script not to try building a class data sharing
       // (CDS) archive. The attempt would fail, because the JVM cannot archive classes that are
@@ -57,6 +59,11 @@ public final class BinScriptsFixture {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Returns the directory of the jars that download the client tools. Packaging creates it. */
+  public static Path resolverJars() {
+    return CastellanProcessLauncher.home().resolve("server/target/resolver-lib");
   }
 
   /** Writes a jar that contains only a manifest with the main class and class path. */

@@ -170,9 +170,29 @@ class ArchitectureTest {
                 new Example("server.lane", ROOT + "server.net.Example net;"))),
         new Rule(
             "Apache Kafka and ZooKeeper are test dependencies only",
-            noClasses().should().dependOnClassesThat().resideInAPackage("org.apache.."),
+            noClasses()
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                    "org.apache.kafka..", "org.apache.zookeeper..", "org.apache.jute..", "kafka.."),
             "server.zkclient",
             "org.apache.kafka.common.Uuid id;"),
+        new Rule(
+            "Maven Resolver and its Apache dependencies are not on the server's class path",
+            noClasses()
+                .that(not(in("server.clienttools")))
+                .should()
+                .dependOnClassesThat(
+                    resideInAnyPackage(
+                            "eu.maveniverse..",
+                            "org.eclipse.aether..",
+                            "org.apache..",
+                            "org.codehaus.plexus..",
+                            "com.google.gson..",
+                            "org.objectweb.asm..")
+                        .or(in("server.clienttools"))),
+            "server.net",
+            "org.eclipse.aether.RepositorySystem resolver;"),
         new Rule(
             "MapDB holds derived state only",
             noClasses()

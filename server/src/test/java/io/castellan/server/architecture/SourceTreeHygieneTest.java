@@ -38,7 +38,8 @@ class SourceTreeHygieneTest {
           "server",
           "testkit",
           "zk-protocol");
-  private static final Set<String> GENERATED_DIRS = Set.of("target", "conf", "data", "logs");
+  private static final Set<String> GENERATED_DIRS =
+      Set.of("target", "conf", "data", "logs", "tools");
 
   @Test
   void repositoryRootHasNoUnexpectedFilesOrDirectories() throws IOException {
@@ -75,6 +76,7 @@ class SourceTreeHygieneTest {
                 isMainCode(file)
                     && !file.endsWith("server/Castellan.java")
                     && !file.endsWith("main/ZooKeeperTools.java")
+                    && !file.endsWith("clienttools/ClientToolsMain.java")
                     && !file.startsWith(ROOT.resolve("compat-tests"))));
   }
 

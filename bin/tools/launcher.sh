@@ -1,0 +1,227 @@
+# shellcheck shell=bash
+# Sourced by the launchers of Apache's client tools. Selects a release from tools.txt, downloads its jars on first use, and
+# replaces the shell with the tool's JVM, so that the tool has the caller's input, signals and exit code.
+set -u
+tools_metadata=$(cd "$(dirname "${BASH_SOURCE[0]}")" >/dev/null && pwd -P)
+# shellcheck source-path=SCRIPTDIR source=../castellan-env.sh
+. "$tools_metadata/../castellan-env.sh"
+
+# ---- Selecting a release ---------------------------------------------------------------------------------------------
+
+# has_selector SELECTORS ARGUMENT...: whether an argument matches one of the space-separated selectors.
+has_selector() {
+  local selectors selector argument
+  read -r -a selectors <<<"$1"
+  shift
+  for selector in "${selectors[@]}"; do
+    for argument; do
+      # shellcheck disable=SC2053 # a selector that is not an option is a pattern
+      case $selector in
+        # Apache's option parser also accepts --option=value and -option.
+        -*) [[ ${argument%%=*} != "$selector" && -${argument%%=*} != "$selector" ]] || return 0 ;;
+        *) [[ ${argument#--*=} != $selector ]] || return 0 ;;
+      esac
+    done
+  done
+  return 1
+}
+
+# select_tool TOOL ARGUMENT...: sets release, heap and main_class from the first row of the tool that fits the arguments.
+select_tool() {
+  local wanted=$1 tool selectors
+  shift
+  while read -r tool release heap main_class selectors; do
+    if [ "$tool" = "$wanted" ] && { [ -z "$selectors" ] || has_selector "$selectors" "$@"; }; then
+      return 0
+    fi
+  done <"$tools_metadata/tools.txt"
+  say "$tools_metadata/tools.txt has no row for $wanted. Restore the file"
+  exit 1
+}
+
+# select_class CLASS ARGUMENT...: like select_tool, for a class name. Any past or present name of a tool's class selects the tool.
+select_class() {
+  local wanted=$1 tool
+  shift
+  while read -r tool release heap main_class _; do
+    # shellcheck disable=SC2053 # the class may be a pattern
+    [[ $tool == [!#]* && $wanted == $main_class ]] || continue
+    if [ "$tool" = kafka-run-class.sh ]; then
+      main_class=$wanted
+    else
+      select_tool "$tool" "$@"
+    fi
+    return
+  done <"$tools_metadata/tools.txt"
+}
+
+# ---- Finding and downloading jars ------------------------------------------------------------------------------------
+
+# Sets download_dir, which is empty if the user has no home directory.
+find_download_dir() {
+  local cache=${XDG_CACHE_HOME:-${HOME:+$HOME/.cache}}
+  download_dir=${CASTELLAN_TOOLS_DIR:-${cache:+$cache/castellan/tools}}
+  [[ $download_dir != [!/]* ]] || download_dir=$PWD/$download_dir
+}
+
+# need_download_dir: exits unless download_dir can hold the jars of a class path.
+need_download_dir() {
+  case $download_dir in
+    "") say "cannot choose a directory for the tools because HOME is not set. Set CASTELLAN_TOOLS_DIR to a writable directory" ;;
+    *:*) say "the tools directory $download_dir contains a colon, which a Java class path cannot. Choose another with CASTELLAN_TOOLS_DIR" ;;
+    *) return 0 ;;
+  esac
+  exit 2
+}
+
+# find_release RELEASE: sets release_dir and jars from the first directory that has all of the release's jars. Fails if none has.
+find_release() {
+  local kind sha256 coordinates name
+  find_download_dir
+  for release_dir in "$download_dir" "$CASTELLAN_HOME/tools"; do
+    [ -n "$release_dir" ] || continue
+    jars=()
+    while read -r kind sha256 _ coordinates; do
+      [ "$kind" = jar ] || continue
+      name=${coordinates#*:}
+      name=$release_dir/${name//:/-}-${sha256:0:12}.jar # as in PinnedJar.fileName()
+      [[ -s $name && -r $name ]] || continue 2
+      jars+=("$name")
+    done <"$tools_metadata/$1.lock"
+    [ ${#jars[@]} -eq 0 ] || return 0
+  done
+  return 1
+}
+
+# run_installer ARGUMENT...: runs ClientToolsMain, which must neither consume the tool's input nor write to its output.
+run_installer() {
+  local options=() maven_options maven pid status
+  ensure_built >&2 </dev/null
+  if [ ! -d "$castellan_resolver_lib" ]; then
+    say "cannot download the tools because $castellan_resolver_lib is missing. Run bin/castellan build, or reinstall Castellan"
+    exit 1
+  fi
+  [ -z "${HOME:-}" ] || options+=("-Duser.home=$HOME")
+  if [ -z "${MAVEN_HOME:-}" ] && maven=$(command -v mvn) && maven=$(readlink -f "$maven" 2>/dev/null); then
+    options+=("-Dmaven.home=${maven%/bin/*}") # for the global conf/settings.xml
+  fi
+  read -r -d '' -a maven_options <<<"${MAVEN_OPTS:-}"
+  "$JAVA" -XX:TieredStopAtLevel=1 -Dcastellan.log.level=OFF -Dcastellan.log.burst=0 ${options[@]+"${options[@]}"} \
+    ${maven_options[@]+"${maven_options[@]}"} -cp "$castellan_jar:$castellan_resolver_lib/*" \
+    io.castellan.server.clienttools.ClientToolsMain "$@" >&2 </dev/null &
+  # The installer runs in the background, so that a signal sent only to this shell can be forwarded at once.
+  pid=$!
+  trap 'kill $pid 2>/dev/null; wait $pid; exit 129' HUP
+  trap 'kill $pid 2>/dev/null; wait $pid; exit 130' INT
+  trap 'kill $pid 2>/dev/null; wait $pid; exit 143' TERM
+  wait $pid
+  status=$?
+  trap - HUP INT TERM
+  [ $status -eq 0 ] || exit $status
+}
+
+# Sets JAVA and jars for the selected release, after downloading it if necessary.
+ensure_release() {
+  find_java
+  ! find_release "$release" || return 0
+  need_download_dir
+  say "installing Apache's $release tools on first use"
+  run_installer install "$download_dir" "$tools_metadata/$release.lock"
+  if ! find_release "$release"; then
+    say "the jars of $release are not readable in $download_dir. Check its permissions"
+    exit 1
+  fi
+}
+
+# ---- Starting the JVM ------------------------------------------------------------------------------------------------
+
+# start_command: begins java_command with the options that every tool gets. Later options override them.
+start_command() {
+  java_command=("$JAVA" -Djava.awt.headless=true)
+  if [ "$java_major" -ge 24 ]; then # the compression libraries, Netty and JLine would otherwise cause warnings
+    java_command+=(--enable-native-access=ALL-UNNAMED)
+    [ "$java_major" -gt "$newest_known_java" ] || java_command+=(--sun-misc-unsafe-memory-access=allow)
+  fi
+}
+
+# add_options TEXT: adds the words of TEXT to java_command. Like Apache's scripts, it splits at white space and ignores quotes.
+add_options() {
+  local words
+  read -r -d '' -a words <<<"$1"
+  java_command+=(${words[@]+"${words[@]}"})
+}
+
+# add_class_path ENTRY...: the user's CLASSPATH comes first, as in Kafka's scripts.
+add_class_path() {
+  local IFS=:
+  java_command+=(-cp "${CLASSPATH:+$CLASSPATH:}$*")
+}
+
+# add_kafka_logging NAME: KAFKA_LOG4J_OPTS, or else the file that Apache's script would read from config/, or else the default.
+add_kafka_logging() {
+  local config=$CASTELLAN_HOME/config/$1
+  if [[ $release == zookeeper-* ]]; then
+    java_command+=("-Dlogback.configurationFile=$tools_metadata/logging/zookeeper-logback.xml")
+  elif [ -n "${KAFKA_LOG4J_OPTS:-}" ]; then
+    :
+  elif [[ ${jars[*]} == *"$release_dir"/reload4j-* ]]; then
+    [ ! -f "$config-log4j.properties" ] || java_command+=("-Dlog4j.configuration=file:$config-log4j.properties")
+  elif [ -f "$config-log4j2.yaml" ]; then
+    java_command+=("-Dlog4j2.configurationFile=$config-log4j2.yaml")
+  elif [ "$1" = connect ]; then
+    java_command+=(-Dlog4j2.configurationFile=connect-log4j2.properties)
+  fi
+  add_options "${KAFKA_LOG4J_OPTS:-}"
+}
+
+# kafka_command [LOGGING]: sets java_command for the selected class, from the variables that Kafka's scripts read.
+kafka_command() {
+  local jmx=${KAFKA_JMX_OPTS:-}
+  start_command
+  add_options "${KAFKA_HEAP_OPTS:--Xmx$heap} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-}"
+  if [ -n "${JMX_PORT:-}" ]; then
+    jmx="${jmx:--Dcom.sun.management.jmxremote.authenticate=false -Dcom.sun.management.jmxremote.ssl=false}"
+    jmx+=" -Dcom.sun.management.jmxremote.port=$JMX_PORT"
+  fi
+  add_options "$jmx"
+  java_command+=("-Dkafka.logs.dir=${LOG_DIR:-$CASTELLAN_HOME/logs}")
+  add_kafka_logging "${1:-tools}"
+  if [ -n "${KAFKA_DEBUG:-}" ]; then
+    add_options "${JAVA_DEBUG_OPTS:--agentlib:jdwp=transport=dt_socket,server=y,suspend=${DEBUG_SUSPEND_FLAG:-n},address=${JAVA_DEBUG_PORT:-5005}}"
+  fi
+  add_class_path "$tools_metadata/logging" "${jars[@]}"
+  add_options "${KAFKA_OPTS:-}"
+}
+
+# run_kafka_tool TOOL ARGUMENT...
+run_kafka_tool() {
+  select_tool "$@"
+  shift
+  ensure_release
+  kafka_command
+  exec "${java_command[@]}" "$main_class" "$@"
+}
+
+need_log_dir() {
+  LOG_DIR=${LOG_DIR:-$CASTELLAN_HOME/logs}
+  if ! mkdir -p "$LOG_DIR" 2>/dev/null || [ ! -w "$LOG_DIR" ]; then
+    say "cannot write to the log directory $LOG_DIR. Set LOG_DIR to a writable directory"
+    exit 1
+  fi
+}
+
+# start_daemon NAME ARGUMENT...: runs java_command in the background, with its output in LOG_DIR/NAME.out.
+start_daemon() {
+  need_log_dir
+  nohup "${java_command[@]}" "$main_class" "${@:2}" >"$LOG_DIR/$1.out" 2>&1 </dev/null &
+  exit 0
+}
+
+# run_connect_worker TOOL NAME [-daemon] ARGUMENT...
+run_connect_worker() {
+  select_tool "$1"
+  ensure_release
+  kafka_command connect
+  [ "${3:-}" != -daemon ] || start_daemon "$2" "${@:4}"
+  exec "${java_command[@]}" "$main_class" "${@:3}"
+}

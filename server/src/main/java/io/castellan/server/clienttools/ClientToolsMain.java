@@ -1,0 +1,67 @@
+package io.castellan.server.clienttools;
+
+import eu.maveniverse.maven.mima.context.ContextOverrides;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * The main class behind {@code castellan tools} and a launcher's first use. The scripts validate
+ * the user's command line and pass {@code install DIRECTORY LOCK_FILE...} or {@code lock
+ * LOCK_FILE...}. All output goes to standard error, because standard output belongs to the tool.
+ */
+final class ClientToolsMain {
+  private static final String SETTINGS_VARIABLE = "CASTELLAN_MAVEN_SETTINGS";
+
+  private ClientToolsMain() {}
+
+  public static void main(String[] arguments) {
+    try {
+      run(arguments[0], List.of(arguments).subList(1, arguments.length));
+    } catch (ClientToolsException e) {
+      report(String.valueOf(e.getMessage()));
+      System.exit(e.exitCode());
+    } catch (IOException e) {
+      report("cannot access a lock file: " + e + ". Check that it exists and its permissions");
+      System.exit(1);
+    }
+  }
+
+  private static void run(String command, List<String> arguments)
+      throws IOException, ClientToolsException {
+    try (MavenClient maven = MavenClient.open(settings(), System.getenv())) {
+      if (command.equals("install")) {
+        Path directory = Path.of(arguments.get(0)).toAbsolutePath();
+        ToolInstaller installer = new ToolInstaller(directory, maven, ClientToolsMain::report);
+        for (String file : arguments.subList(1, arguments.size())) {
+          installer.install(LockFile.read(Path.of(file)));
+        }
+      } else {
+        for (String file : arguments) {
+          LockFile lock = LockFile.read(Path.of(file));
+          List<PinnedJar> jars = maven.resolve(lock);
+          lock.rewrite(jars);
+          report("pinned " + jars.size() + " jars in " + file);
+        }
+      }
+    }
+  }
+
+  private static ContextOverrides.Builder settings() throws ClientToolsException {
+    String file = System.getenv().getOrDefault(SETTINGS_VARIABLE, "");
+    if (file.isEmpty()) {
+      return ContextOverrides.create();
+    }
+    if (!Files.isRegularFile(Path.of(file)) || !Files.isReadable(Path.of(file))) {
+      throw ClientToolsException.invalidInput(
+          "the Maven settings file %s is missing or not readable. Correct --settings or %s"
+              .formatted(file, SETTINGS_VARIABLE));
+    }
+    return ContextOverrides.create().withUserSettingsXmlOverride(Path.of(file).toAbsolutePath());
+  }
+
+  private static void report(String message) {
+    System.err.println("castellan: " + message);
+  }
+}
