@@ -1,0 +1,55 @@
+package io.castellan.server.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.StringJoiner;
+
+/**
+ * The format of the users whose SCRAM credentials the broker stores at startup: {@code
+ * name=password} pairs, URL-encoded and separated by commas.
+ */
+public final class InitialScramUsers {
+  /** The broker key that lists the users. */
+  public static final String KEY = "castellan.initial.scram.users";
+
+  private InitialScramUsers() {}
+
+  /** Returns the key's value for the given passwords by user name. */
+  public static String format(Map<String, String> passwords) {
+    StringJoiner text = new StringJoiner(",");
+    passwords.forEach(
+        (user, password) ->
+            text.add(URLEncoder.encode(user, UTF_8) + "=" + URLEncoder.encode(password, UTF_8)));
+    return text.toString();
+  }
+
+  /**
+   * Returns the passwords by user name.
+   *
+   * @throws ConfigException if the text is malformed; the message contains no secrets
+   */
+  public static Map<String, String> parse(String text) {
+    Map<String, String> passwords = new LinkedHashMap<>();
+    for (String pair : text.split(",", -1)) {
+      String[] parts = pair.trim().split("=", 2);
+      if (parts.length < 2 || parts[0].isEmpty() || parts[1].isEmpty()) {
+        throw malformed();
+      }
+      try {
+        passwords.put(URLDecoder.decode(parts[0], UTF_8), URLDecoder.decode(parts[1], UTF_8));
+      } catch (IllegalArgumentException e) {
+        throw malformed();
+      }
+    }
+    return passwords;
+  }
+
+  private static ConfigException malformed() {
+    return new ConfigException(
+        KEY + " is not in the format name=password,name=password, with both parts URL-encoded");
+  }
+}

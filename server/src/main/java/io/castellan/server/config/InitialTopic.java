@@ -1,0 +1,51 @@
+package io.castellan.server.config;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A topic that the broker creates at startup unless it exists.
+ *
+ * @param config the topic's config overrides
+ */
+public record InitialTopic(
+    String name, int partitions, int replicationFactor, Map<String, String> config) {
+  /** The broker key that lists the topics. */
+  public static final String KEY = "castellan.initial.topics";
+
+  private static final Pattern FORMAT =
+      Pattern.compile(
+          "(?!\\.\\.?:)([\\w.-]{1,249}):([1-9]\\d{0,5}):([1-9]\\d{0,3})"
+              + "(?::(compact|delete|compact,delete|delete,compact)?)?");
+
+  /**
+   * Parses {@code name:partitions:replicas[:cleanup.policy]} entries that white space separates.
+   *
+   * @param source the key or variable to name in an error
+   */
+  public static List<InitialTopic> parseAll(String source, String text) {
+    List<InitialTopic> topics = new ArrayList<>();
+    for (String entry : text.trim().split("\\s+", -1)) {
+      Matcher matcher = FORMAT.matcher(entry);
+      if (!matcher.matches()) {
+        throw new ConfigException(
+            source
+                + ": "
+                + entry
+                + " is not in the format name:partitions:replicas[:compact|delete], with a legal"
+                + " topic name and numbers from 1, such as orders:3:1");
+      }
+      String policy = matcher.group(4);
+      topics.add(
+          new InitialTopic(
+              matcher.group(1),
+              Integer.parseInt(matcher.group(2)),
+              Integer.parseInt(matcher.group(3)),
+              policy == null ? Map.of() : Map.of("cleanup.policy", policy)));
+    }
+    return topics;
+  }
+}

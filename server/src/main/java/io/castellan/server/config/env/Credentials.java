@@ -1,0 +1,75 @@
+package io.castellan.server.config.env;
+
+import io.castellan.server.config.ConfigException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A user name and password from a pair of Bitnami's variables. */
+record Credentials(String user, String password) {
+  /**
+   * Reads one user. Returns null if neither variable is set. There is no default password, because
+   * Bitnami's are public.
+   *
+   * @param defaultUser the name if only the password is set, or null if the name is required
+   */
+  static @Nullable Credentials read(
+      Variables variables, String userName, String passwordName, @Nullable String defaultUser) {
+    String user = variables.get(userName);
+    String password = variables.raw(passwordName);
+    if (user == null && password == null) {
+      return null;
+    }
+    user = user == null ? defaultUser : user;
+    if (user == null || password == null) {
+      throw new ConfigException(
+          (user == null ? userName : passwordName)
+              + " is not set, but "
+              + (user == null ? passwordName : userName)
+              + " is. Set both");
+    }
+    return new Credentials(checkName(userName, user), password);
+  }
+
+  /** Reads two lists into the passwords by user name, in the order of the lists. */
+  static Map<String, String> readAll(
+      Variables variables, String usersName, String passwordsName, @Nullable String defaultUser) {
+    List<String> users = variables.list(usersName);
+    List<String> passwords = variables.list(passwordsName);
+    if (users.isEmpty() && passwords.size() == 1 && defaultUser != null) {
+      users = List.of(defaultUser);
+    }
+    if (users.size() != passwords.size()) {
+      throw new ConfigException(
+          "%s has %d entries, but %s has %d. Give each user one password, without commas, semicolons or spaces"
+              .formatted(usersName, users.size(), passwordsName, passwords.size()));
+    }
+    Map<String, String> all = new LinkedHashMap<>();
+    for (int i = 0; i < users.size(); i++) {
+      if (all.put(checkName(usersName, users.get(i)), passwords.get(i)) != null) {
+        throw new ConfigException(usersName + " lists " + users.get(i) + " twice. Remove one");
+      }
+    }
+    return all;
+  }
+
+  static Credentials first(Map<String, String> passwords) {
+    Map.Entry<String, String> first = passwords.entrySet().iterator().next();
+    return new Credentials(first.getKey(), first.getValue());
+  }
+
+  /** A name becomes part of a JAAS option name, where it cannot be quoted. */
+  private static String checkName(String variable, String user) {
+    if (!user.matches("[\\p{L}\\p{N}_.@$-]+")) {
+      throw new ConfigException(
+          variable + ": a user name may contain only letters, digits and _ . @ $ -");
+    }
+    return user;
+  }
+
+  @Override
+  public String toString() {
+    return user;
+  }
+}

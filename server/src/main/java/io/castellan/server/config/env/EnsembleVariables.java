@@ -1,0 +1,186 @@
+package io.castellan.server.config.env;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ServerLine;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Translates the variables that list an ensemble's servers and give this server's id. */
+final class EnsembleVariables {
+  private static final Pattern SERVER_LINE = Pattern.compile("(server|group|weight)\\.\\d+=.+");
+
+  /** Bitnami's {@code host:port:port::id}. */
+  private static final Pattern WITH_ID = Pattern.compile("(.+)::(\\d{1,18})");
+
+  private static final Pattern HOST_ONLY = Pattern.compile("[^:]+|\\[.+]");
+
+  private EnsembleVariables() {}
+
+  /** Adds the {@code server.N}, {@code group.N} and {@code weight.N} keys. */
+  static void addServers(Variables variables, SourcedProperties config) {
+    for (String name : List.of("ZOO_SERVERS", "ZOOKEEPER_SERVERS")) {
+      String text = Variables.unquoted(variables.get(name, ""));
+      if (text.contains("=")) {
+        addServerLines(name, text, config);
+      } else {
+        addHostList(name, text, config);
+      }
+    }
+    addNumbered(variables, "ZOOKEEPER_GROUPS", "group.", config);
+    addNumbered(variables, "ZOOKEEPER_WEIGHTS", "weight.", config);
+  }
+
+  private static void addServerLines(String variable, String text, SourcedProperties config) {
+    Set<String> keys = new HashSet<>();
+    for (String line : Variables.split(text, "[,\\s]+")) {
+      if (!SERVER_LINE.matcher(line).matches()) {
+        throw new ConfigException(
+            variable
+                + ": "
+                + line
+                + " is not in the format server.N=host:port:port. Use that format for every server,"
+                + " or list only hosts");
+      }
+      int equals = line.indexOf('=');
+      addOnce(variable, line.substring(0, equals), line.substring(equals + 1), keys, config);
+    }
+  }
+
+  /** Adds a list of {@code host[:port:port[:role]][::id]}. The default ids count from 1. */
+  private static void addHostList(String variable, String text, SourcedProperties config) {
+    Set<String> keys = new HashSet<>();
+    // A semicolon separates servers in cp-zookeeper, but before a number it gives the client port.
+    for (String server : Variables.split(text, "[,\\s]+|;(?!\\d+([,;\\s]|$))")) {
+      Matcher withId = WITH_ID.matcher(server);
+      boolean hasId = withId.matches();
+      String address = hasId ? withId.group(1) : server;
+      addOnce(
+          variable,
+          "server." + (hasId ? withId.group(2) : Integer.toString(keys.size() + 1)),
+          HOST_ONLY.matcher(address).matches() ? address + ":2888:3888" : address,
+          keys,
+          config);
+    }
+  }
+
+  private static void addOnce(
+      String variable, String key, String value, Set<String> keys, SourcedProperties config) {
+    if (!keys.add(key)) {
+      throw new ConfigException(variable + " lists " + key + " twice. Give each server its own id");
+    }
+    config.set(key, value, variable);
+  }
+
+  private static void addNumbered(
+      Variables variables, String name, String keyPrefix, SourcedProperties config) {
+    List<String> values = Variables.split(variables.get(name, ""), ";");
+    for (int i = 0; i < values.size(); i++) {
+      config.set(keyPrefix + (i + 1), values.get(i), name);
+    }
+  }
+
+  /** Returns the parsed {@code server.N} keys. */
+  static List<ServerLine> servers(SourcedProperties config) {
+    List<ServerLine> servers = new ArrayList<>();
+    config
+        .values()
+        .forEach(
+            (key, value) -> {
+              try {
+                if (key.startsWith("server.")) {
+                  servers.add(ServerLine.parse(key, value));
+                }
+              } catch (ConfigException e) {
+                throw new ConfigException(config.source(key) + ": " + e.getMessage());
+              }
+            });
+    return servers;
+  }
+
+  /**
+   * Returns this server's id, and arranges for a missing myid file to be written. Without an id
+   * variable, the id is that in myid, that of the server with this host's name, or 1.
+   */
+  static long myId(
+      Variables variables,
+      List<ServerLine> servers,
+      Path dataDir,
+      String hostName,
+      ProcessSetup setup) {
+    String name = variables.firstSet("ZOO_MY_ID", "ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID");
+    String given = variables.get(name);
+    if (given == null && servers.isEmpty()) {
+      return 1;
+    }
+    Path file = dataDir.resolve("myid");
+    Long stored = storedId(name, file);
+    Long id = given == null ? stored : Long.valueOf(parseId(name, given, servers));
+    if (id == null) {
+      id = idOfHost(hostName, servers);
+    }
+    if (id == null) {
+      id = servers.size() == 1 ? servers.get(0).id() : 1;
+      if (servers.size() > 1) {
+        variables.warn(name + " is not set, so this is server 1. Set it on every server");
+      }
+    }
+    String subject = name + (given == null ? " is not set" : " is " + given);
+    if (stored != null && !stored.equals(id)) {
+      throw new ConfigException(
+          "%s, which means server %d, but %s says that this data belongs to server %d. Correct %s, or use an empty data directory"
+              .formatted(subject, id, file, stored, name));
+    }
+    List<Long> ids = servers.stream().map(ServerLine::id).sorted().toList();
+    if (servers.size() > 1 && !ids.contains(id)) {
+      throw new ConfigException(
+          "%s, which means server %d, but the listed servers are %s. Use one of these ids"
+              .formatted(subject, id, ids));
+    }
+    if (stored == null) {
+      setup.addFile(file, id + "\n");
+    }
+    return id;
+  }
+
+  /**
+   * A pod has the id of the server with its name. If there is none, ordinal 0 is the first server.
+   */
+  private static long parseId(String variable, String value, List<ServerLine> servers) {
+    if (PodName.isNumber(value) && !value.startsWith("-")) {
+      return Long.parseLong(value);
+    }
+    PodName pod = PodName.parse(variable, value);
+    Long listed = idOfHost(pod.name(), servers);
+    if (listed != null) {
+      return listed;
+    }
+    return pod.ordinal() + (servers.stream().anyMatch(server -> server.id() == 0) ? 0L : 1L);
+  }
+
+  private static @Nullable Long idOfHost(String name, List<ServerLine> servers) {
+    List<ServerLine> matching =
+        servers.stream()
+            .filter(server -> PodName.isHost(name, server.addresses().get(0).host()))
+            .toList();
+    return matching.size() == 1 ? matching.get(0).id() : null;
+  }
+
+  private static @Nullable Long storedId(String variable, Path file) {
+    String text = Files.exists(file) ? Variables.readFile(variable, file).trim() : "";
+    if (text.isEmpty()) {
+      return null;
+    }
+    if (!PodName.isNumber(text)) {
+      throw new ConfigException(
+          variable + ": " + file + " does not contain a server id. Correct the file or delete it");
+    }
+    return Long.valueOf(text);
+  }
+}

@@ -1,0 +1,209 @@
+package io.castellan.server.config.env;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigTable;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The config that the environment variables describe, as keys that have not been validated yet.
+ *
+ * @param zooKeeper the zoo.cfg keys, or null if the variables ask for no ZooKeeper server. A KRaft
+ *     node has none here, because its ensemble member follows from the broker's keys
+ * @param myId the id of the ZooKeeper server
+ * @param broker the server.properties keys, or null if no broker runs
+ * @param logLevel the root log level, or null to keep the default
+ * @param warnings log lines about the variables
+ */
+public record EnvironmentConfig(
+    @Nullable SourcedProperties zooKeeper,
+    long myId,
+    @Nullable SourcedProperties broker,
+    ProcessSetup setup,
+    @Nullable String logLevel,
+    List<String> warnings) {
+
+  /** The system property with which the launcher names the installation's data directory. */
+  private static final String DEFAULT_DATA_DIR_PROPERTY = "castellan.default.data.dir";
+
+  private static final String CHROOT = "/castellan";
+
+  /**
+   * Marks a log directory whose cluster is under {@link #CHROOT}. Apache Kafka ignores the file.
+   */
+  private static final String CHROOT_MARKER = ".castellan_chroot";
+
+  /**
+   * Translates the variables.
+   *
+   * @param overrides {@code key=value} pairs that take precedence over the broker's variables
+   * @param root the root directory of the file system in which volumes are looked for
+   * @throws ConfigException with a one-line message that names the variable
+   */
+  public static EnvironmentConfig read(
+      Map<String, String> environment,
+      List<String> overrides,
+      Map<String, String> systemProperties,
+      Path root) {
+    Variables variables = new Variables(environment);
+    String dataDir = environment.getOrDefault("CASTELLAN_DATA_DIR", "");
+    Volumes volumes =
+        new Volumes(
+            root,
+            dataDir.isBlank() ? null : dataDir,
+            systemProperties.getOrDefault(DEFAULT_DATA_DIR_PROPERTY, "data"));
+    String hostName = environment.getOrDefault("HOSTNAME", "localhost");
+    ProcessSetup setup = new ProcessSetup(systemProperties);
+    String logLevel = logLevel(variables);
+    BrokerVariables broker = new BrokerVariables(variables, volumes, overrides);
+    ZooKeeperVariables zooKeeper = new ZooKeeperVariables(variables, volumes, setup);
+
+    // Bitnami's ALLOW_* variables are often copied to the other service as well, so they select a
+    // side only if nothing else does.
+    boolean wantsBroker = broker.isSelected();
+    boolean wantsZooKeeper = zooKeeper.selectedBy() != null;
+    if (!wantsBroker && !wantsZooKeeper) {
+      wantsBroker = variables.isSet("ALLOW_PLAINTEXT_LISTENER");
+      wantsZooKeeper =
+          variables.isSet("ALLOW_ANONYMOUS_LOGIN") || variables.isSet("ALLOW_EMPTY_PASSWORD");
+    }
+    boolean kraft = broker.resolveKraft();
+    if (kraft && wantsZooKeeper) {
+      throw new ConfigException(
+          "%s configures a ZooKeeper server, but %s configures a KRaft node, which runs its own. Remove one of them"
+              .formatted(zooKeeper.selectedBy(), broker.config().source("process.roles")));
+    }
+    boolean runsBroker = wantsBroker || !wantsZooKeeper;
+    boolean needsZooKeeper = runsBroker && !kraft && !broker.config().has("zookeeper.connect");
+    boolean runsZooKeeper = wantsZooKeeper || needsZooKeeper;
+
+    if (runsBroker) {
+      broker.complete(hostName, setup);
+    }
+    if (runsZooKeeper) {
+      if (!wantsZooKeeper && broker.isSecured()) {
+        // An open ZooKeeper port would let anyone change the broker's users and ACLs.
+        zooKeeper.config().setDefault("clientPortAddress", "127.0.0.1");
+      }
+      zooKeeper.complete(hostName);
+    }
+    if (needsZooKeeper) {
+      connectInProcess(broker, zooKeeper, !wantsBroker, setup);
+    }
+    if (runsBroker) {
+      broker.addReplicationDefaults(runsZooKeeper ? zooKeeper.size() : 0);
+    }
+    for (String name : variables.unread("CASTELLAN_CONSOLE_")) {
+      (runsBroker ? broker.config() : zooKeeper.config())
+          .set(Variables.toKey(name), variables.get(name), name);
+    }
+    variables.ignore(
+        Pattern.compile("ALLOW_.+|ZOO(KEEPER)?_(SASL_)?CLIENT_(USER|PASSWORD)"),
+        "this process does not run the server that it is for");
+    return new EnvironmentConfig(
+        runsZooKeeper ? zooKeeper.config() : null,
+        zooKeeper.myId(),
+        runsBroker ? broker.config() : null,
+        setup,
+        logLevel,
+        variables.finish());
+  }
+
+  /**
+   * Points the broker at the ZooKeeper server in the same process.
+   *
+   * <p>A container without any variables may stand in for a ZooKeeper image that needs none. Its
+   * broker therefore uses a chroot; otherwise it would join the cluster of the brokers that connect
+   * to this ZooKeeper. The marker file keeps the chroot if variables are added later.
+   */
+  private static void connectInProcess(
+      BrokerVariables broker,
+      ZooKeeperVariables zooKeeper,
+      boolean noVariables,
+      ProcessSetup setup) {
+    Path marker = broker.logDir().resolve(CHROOT_MARKER);
+    boolean chroot = Files.exists(marker);
+    if (!chroot && noVariables && !Volumes.holdsKafkaData(broker.logDir())) {
+      chroot = true;
+      setup.addFile(marker, CHROOT + "\n");
+    }
+    SourcedProperties config = broker.config();
+    config.setDefault("zookeeper.connect", zooKeeper.connectString() + (chroot ? CHROOT : ""));
+    if (zooKeeper.size() == 1) {
+      config.setDefault("group.initial.rebalance.delay.ms", "0");
+      if (broker.hasNoAddress()) {
+        // The container's own host name does not resolve on the machine that publishes the port.
+        config.setDefault("advertised.host.name", "localhost");
+      }
+    }
+  }
+
+  private static @Nullable String logLevel(Variables variables) {
+    String name =
+        variables.firstSet(
+            "KAFKA_LOG4J_ROOT_LOGLEVEL",
+            "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL",
+            "ZOO_LOG_LEVEL",
+            "ZOO_LOG4J_PROP");
+    variables.ignore(
+        Pattern.compile("(KAFKA|ZOOKEEPER)_LOG4J_.+"), "Castellan does not have Apache's loggers");
+    // ZOO_LOG4J_PROP lists appenders after the level.
+    List<String> words = Variables.split(Variables.unquoted(variables.get(name, "")), ",");
+    if (words.isEmpty()) {
+      return null;
+    }
+    String level = words.get(0).toUpperCase(Locale.ROOT);
+    if (!level.matches("TRACE|DEBUG|INFO|WARN|ERROR|FATAL|OFF|ALL")) {
+      throw new ConfigException(
+          name
+              + ": "
+              + words.get(0)
+              + " is not a log level. Use TRACE, DEBUG, INFO, WARN or ERROR");
+    }
+    return level;
+  }
+
+  /** Prefixes a message about config keys with the variables that set them, if there are any. */
+  public String withSources(String message) {
+    Set<String> names = new LinkedHashSet<>();
+    if (broker != null) {
+      names.addAll(broker.sourcesMentionedIn(message));
+    }
+    if (zooKeeper != null) {
+      names.addAll(zooKeeper.sourcesMentionedIn(message));
+    }
+    return names.isEmpty() ? message : String.join(", ", names) + ": " + message;
+  }
+
+  /**
+   * Prefixes an error about config keys with the variables that set them or, if none did, with the
+   * variable for the first key that it mentions.
+   */
+  public String withVariableNames(String message) {
+    String withSources = withSources(message);
+    if (!withSources.equals(message)) {
+      return withSources;
+    }
+    for (String word : Variables.split(message, "\\.?([^\\w.-]+|$)")) {
+      if (word.equals("dataDir") || word.equals("dataLogDir")) {
+        return (word.equals("dataDir") ? "ZOO_DATA_DIR" : "ZOO_DATA_LOG_DIR")
+            + " is not set: "
+            + message;
+      }
+      if (broker != null && word.contains(".") && ConfigTable.broker().find(word) != null) {
+        return "KAFKA_"
+            + word.toUpperCase(Locale.ROOT).replace('.', '_')
+            + " is not set: "
+            + message;
+      }
+    }
+    return message;
+  }
+}

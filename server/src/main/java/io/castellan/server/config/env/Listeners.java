@@ -1,0 +1,63 @@
+package io.castellan.server.config.env;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * The broker's listeners as far as the translation needs them. Malformed entries are skipped here,
+ * because the broker's own validation reports them.
+ *
+ * @param protocols the security protocol by listener name
+ * @param endpoints the entries of the listeners key
+ */
+record Listeners(Map<String, String> protocols, List<String> endpoints) {
+  static Listeners of(SourcedProperties config) {
+    String key = config.has("listeners") ? "listeners" : "advertised.listeners";
+    List<String> endpoints = Variables.split(config.get(key).toUpperCase(Locale.ROOT), ",");
+    Map<String, String> protocols = new LinkedHashMap<>();
+    for (String endpoint : endpoints) {
+      String name = endpoint.split(":", -1)[0];
+      protocols.put(name, name.matches("SSL|SASL_SSL|SASL_PLAINTEXT") ? name : "PLAINTEXT");
+    }
+    String map = config.get("listener.security.protocol.map").toUpperCase(Locale.ROOT);
+    for (String entry : Variables.split(map, ",")) {
+      List<String> parts = Variables.split(entry, ":");
+      if (parts.size() == 2) {
+        protocols.replace(parts.get(0), parts.get(1));
+      }
+    }
+    return new Listeners(protocols, endpoints);
+  }
+
+  List<String> withTls() {
+    return protocols.keySet().stream().filter(name -> protocol(name).endsWith("SSL")).toList();
+  }
+
+  List<String> withSasl() {
+    return protocols.keySet().stream().filter(name -> protocol(name).startsWith("SASL")).toList();
+  }
+
+  boolean arePlaintext() {
+    return withTls().isEmpty() && withSasl().isEmpty();
+  }
+
+  private String protocol(String name) {
+    return protocols.getOrDefault(name, "");
+  }
+
+  /** Returns the port of a listener, or an empty string if there is no such listener. */
+  String port(String name) {
+    return endpoints.stream()
+        .filter(endpoint -> endpoint.startsWith(name + ":"))
+        .map(endpoint -> endpoint.substring(endpoint.lastIndexOf(':') + 1))
+        .findFirst()
+        .orElse("");
+  }
+
+  /** Returns the prefix of a listener's own config keys. */
+  static String keyPrefix(String name) {
+    return "listener.name." + name.toLowerCase(Locale.ROOT) + ".";
+  }
+}

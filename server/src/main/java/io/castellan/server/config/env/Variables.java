@@ -1,0 +1,258 @@
+package io.castellan.server.config.env;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigTable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The environment variables that may configure a server. Records which ones have been read, so that
+ * the others can be reported as ignored. An empty variable counts as unset, because Compose turns
+ * an undefined {@code ${NAME}} into one.
+ */
+final class Variables {
+  private static final int MAX_FILE_BYTES = 1 << 20;
+  private static final String FILE_SUFFIX = "_FILE";
+
+  private static final Pattern CONFIG_NAME =
+      Pattern.compile(
+          "(KAFKA|ZOO|ZOOKEEPER|CONFLUENT|CASTELLAN_CONSOLE)_.+|ALLOW_(PLAINTEXT_LISTENER"
+              + "|ANONYMOUS_LOGIN|EMPTY_PASSWORD)(_FILE)?|(HOSTNAME|PORT|RACK|BROKER_ID)_COMMAND"
+              + "|CUSTOM_INIT_SCRIPT");
+
+  /** What Kubernetes injects for each Service, and Docker for each legacy link. */
+  private static final Pattern SERVICE_LINK =
+      Pattern.compile(
+          ".*_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)"
+              + "|(KAFKA|ZOO|ZOOKEEPER)(_?\\d+)?_(ENV_.+|NAME)");
+
+  private static final Pattern SERVICE_LINK_VALUE = Pattern.compile("(tcp|udp|sctp)://.*");
+
+  /** Variables that describe an image or are meant for its scripts, its JVM or its client tools. */
+  private static final Pattern NOT_CONFIG =
+      Pattern.compile(
+          "(KAFKA|ZOO|ZOOKEEPER)_(HOME|VERSION|DEBUG|.*OPTS|JMX_.+|TOOLS_LOG4J_.+|HEAP_SIZE"
+              + "|DAEMON_USER|DAEMON_GROUP|BASE_DIR|CONF_DIR)|ZOO_(LOG_DIR|LOG_FILE|USER|HC_TIMEOUT)"
+              + "|ZOOKEEPER_SASL_ENABLED|KAFKA_SKIP_KRAFT_STORAGE_INIT");
+
+  /** Names that end in _FILE and whose value is the path itself, not the content of that file. */
+  private static final Pattern PATH_VALUE =
+      Pattern.compile(
+          "CASTELLAN_.*|CONFLUENT_.*|.*(STORE|_LOG|_CONF|_PID|_TRACE|DYNAMIC_CONFIG)_FILE");
+
+  private static final Pattern SECURITY_NAME =
+      Pattern.compile(
+          "SSL|TLS|SASL|AUTH|_ACLS?(_|$)|PASSWORD|SECUR|JAAS|KEYSTORE|TRUSTSTORE|KERBEROS|SUPER"
+              + "|CERTIFICATE|_USERS");
+
+  /**
+   * Security variables that are common in compose files although the images' servers ignore them
+   * too, and Confluent's, which configure components that do not run here.
+   */
+  private static final Pattern SECURITY_NAME_WITHOUT_EFFECT =
+      Pattern.compile(
+          "(KAFKA_)?CONFLUENT_.*|KAFKA_(CFG_)?(SECURITY_PROTOCOL|SASL_MECHANISM)"
+              + "|ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME|ZOOKEEPER_JAAS_LOGIN_RENEW");
+
+  private final Map<String, String> values = new TreeMap<>();
+  private final Set<String> used = new HashSet<>();
+  private final List<String> warnings = new ArrayList<>();
+
+  Variables(Map<String, String> environment) {
+    Map<String, String> files = new TreeMap<>();
+    environment.forEach(
+        (name, value) -> {
+          if (isConfig(name, value)) {
+            (namesFileWithValue(name) && !value.isBlank() ? files : values).put(name, value);
+          }
+        });
+    files.forEach(
+        (name, file) -> {
+          String target = name.substring(0, name.length() - FILE_SUFFIX.length());
+          if (NOT_CONFIG.matcher(target).matches()) {
+            throw new ConfigException(name + " is not supported. Set " + target + " itself");
+          }
+          values.put(target, readFile(name, Path.of(file.trim())));
+        });
+  }
+
+  private static boolean isConfig(String name, String value) {
+    return CONFIG_NAME.matcher(name).matches()
+        && !NOT_CONFIG.matcher(name).matches()
+        && !SERVICE_LINK.matcher(name).matches()
+        && !(name.endsWith("_PORT") && SERVICE_LINK_VALUE.matcher(value).matches());
+  }
+
+  private static boolean namesFileWithValue(String name) {
+    return name.endsWith(FILE_SUFFIX)
+        && !PATH_VALUE.matcher(name).matches()
+        && ConfigTable.broker().find(toKey(name.replaceFirst("^KAFKA_(CFG_)?", ""))) == null;
+  }
+
+  /**
+   * Converts a name without its prefix to a key: {@code _} is a dot, {@code __} _, {@code ___} -.
+   */
+  static String toKey(String name) {
+    return name.toLowerCase(Locale.ROOT).replace('_', '.').replace("...", "-").replace("..", "_");
+  }
+
+  /** Returns the text of a file that a variable names, without the final line breaks. */
+  static String readFile(String variable, Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+      if (bytes.length > MAX_FILE_BYTES) {
+        throw new ConfigException(variable + ": " + file + " is larger than 1 MiB. Check the path");
+      }
+      int end = bytes.length;
+      while (end > 0 && (bytes[end - 1] == '\n' || bytes[end - 1] == '\r')) {
+        end--;
+      }
+      return new String(bytes, 0, end, UTF_8);
+    } catch (IOException e) {
+      throw new ConfigException(
+          variable
+              + ": cannot read "
+              + file
+              + (Files.exists(file)
+                  ? ". It must be a file that this user may read"
+                  : ", which does not exist. Mount the file or correct the path"));
+    }
+  }
+
+  /** Returns the names that start with a prefix and have not been read, including empty ones. */
+  List<String> unread(String prefix) {
+    return values.keySet().stream()
+        .filter(name -> name.startsWith(prefix) && !used.contains(name))
+        .toList();
+  }
+
+  /** Returns whether a variable is set, without marking it as read. */
+  boolean isSet(String name) {
+    return !values.getOrDefault(name, "").isBlank();
+  }
+
+  /** Returns the names of the variables that are set and match a pattern. */
+  List<String> matching(Pattern names) {
+    return values.keySet().stream()
+        .filter(name -> isSet(name) && names.matcher(name).matches())
+        .toList();
+  }
+
+  /** Returns the first of several synonyms that is set, or else the first name. */
+  String firstSet(String... names) {
+    used.addAll(List.of(names));
+    for (String name : names) {
+      if (isSet(name)) {
+        return name;
+      }
+    }
+    return names[0];
+  }
+
+  /** Returns a value exactly as given, as a password needs it, or null if it is unset. */
+  @Nullable String raw(String name) {
+    used.add(name);
+    return isSet(name) ? values.get(name) : null;
+  }
+
+  /** Returns a value without surrounding white space, or null if it is unset. */
+  @Nullable String get(String name) {
+    String value = raw(name);
+    return value == null ? null : value.trim();
+  }
+
+  String get(String name, String defaultValue) {
+    String value = get(name);
+    return value == null ? defaultValue : value;
+  }
+
+  /** Returns the elements of a list that commas, semicolons or white space separate. */
+  List<String> list(String name) {
+    return split(get(name, ""), "[,;\\s]+");
+  }
+
+  static List<String> split(String text, String separatorRegex) {
+    return Pattern.compile(separatorRegex)
+        .splitAsStream(text)
+        .map(String::trim)
+        .filter(element -> !element.isEmpty())
+        .toList();
+  }
+
+  /** Returns a yes-or-no variable in any of the images' spellings. */
+  boolean flag(String name, boolean defaultValue) {
+    String value = get(name);
+    if (value == null) {
+      return defaultValue;
+    }
+    return switch (unquoted(value).toLowerCase(Locale.ROOT)) {
+      case "yes", "true", "1" -> true;
+      case "no", "false", "0" -> false;
+      default -> throw new ConfigException(name + ": " + value + " is not valid. Use yes or no");
+    };
+  }
+
+  /** Returns a value that must be one of a few words, in the spelling of {@code allowed}. */
+  String choice(String name, String defaultValue, List<String> allowed) {
+    String value = get(name, defaultValue);
+    for (String word : allowed) {
+      if (word.equalsIgnoreCase(value)) {
+        return word;
+      }
+    }
+    throw new ConfigException(name + ": " + value + " is not valid. Use one of " + allowed);
+  }
+
+  /** Removes enclosing quotes, which Compose keeps in its {@code - NAME="value"} form. */
+  static String unquoted(String value) {
+    return value.matches("(?s)\".*\"|'.*'") ? value.substring(1, value.length() - 1) : value;
+  }
+
+  void warn(String warning) {
+    warnings.add(warning);
+  }
+
+  /** Warns about the unread variables that match a pattern, with the reason why they are unread. */
+  void ignore(Pattern names, String reason) {
+    List<String> ignored = matching(names).stream().filter(used::add).toList();
+    if (!ignored.isEmpty()) {
+      warn(String.join(", ", ignored) + ": ignored, because " + reason);
+    }
+  }
+
+  /**
+   * Returns all warnings, including one about the variables that nothing has read.
+   *
+   * @throws ConfigException if one of those is about security, because the server could otherwise
+   *     run with less protection than the operator believes
+   */
+  List<String> finish() {
+    List<String> unknown = unread("").stream().filter(this::isSet).toList();
+    for (String name : unknown) {
+      if (SECURITY_NAME.matcher(name).find()
+          && !SECURITY_NAME_WITHOUT_EFFECT.matcher(name).matches()) {
+        throw new ConfigException(
+            name
+                + " looks like a security setting, but it is not one that Castellan knows, so it"
+                + " would have no effect. Correct its name or remove it");
+      }
+    }
+    if (!unknown.isEmpty()) {
+      warn(String.join(", ", unknown) + ": ignored, because Castellan has no such setting");
+    }
+    return List.copyOf(warnings);
+  }
+}

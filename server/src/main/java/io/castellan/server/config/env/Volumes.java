@@ -1,0 +1,225 @@
+package io.castellan.server.config.env;
+
+import io.castellan.server.config.ConfigException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Properties;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds data directories and mounted files at the paths where the common images keep them.
+ *
+ * <p>An image's data directory is considered only if a volume is mounted there. Its existence says
+ * nothing, because Castellan's image contains these directories to give new volumes their owner.
+ */
+final class Volumes {
+  /** The value of CASTELLAN_DATA_DIR in Castellan's image. */
+  private static final String IMAGE_DATA_DIR = "/var/lib/castellan";
+
+  private static final int MOUNT_POINT_FIELD = 4;
+  private static final String META_PROPERTIES = "meta.properties";
+  private static final String ZOOKEEPER_FILES = "version-2";
+
+  /** The two directories of a ZooKeeper server, which may be the same. */
+  record ZooKeeperDirs(Path dataDir, Path dataLogDir) {}
+
+  private final Path root;
+  private final Path defaultDir;
+  private final Set<String> mountPoints;
+
+  /**
+   * Reads the mount table.
+   *
+   * @param root the root directory of the file system
+   * @param chosenDir the value of CASTELLAN_DATA_DIR, or null. If the operator has chosen one, the
+   *     other images' directories are not considered
+   * @param fallbackDir the data directory if none was chosen
+   */
+  Volumes(Path root, @Nullable String chosenDir, String fallbackDir) {
+    this.root = root;
+    this.defaultDir = Path.of(chosenDir == null ? fallbackDir : chosenDir);
+    boolean chosen = chosenDir != null && !chosenDir.equals(IMAGE_DATA_DIR);
+    this.mountPoints = chosen ? Set.of() : readMountPoints(path("/proc/self/mountinfo"));
+  }
+
+  private static Set<String> readMountPoints(Path mountInfo) {
+    Set<String> mountPoints = new HashSet<>();
+    try {
+      for (String line : Files.readAllLines(mountInfo, StandardCharsets.ISO_8859_1)) {
+        mountPoints.add(line.split(" ", -1)[MOUNT_POINT_FIELD]);
+      }
+    } catch (IOException notLinux) {
+      return Set.of();
+    }
+    return mountPoints;
+  }
+
+  Path path(String absolute) {
+    return root.resolve(absolute.substring(1));
+  }
+
+  /** Returns the first of several files that exists, or null. */
+  @Nullable Path firstExisting(String... files) {
+    for (String file : files) {
+      if (Files.isRegularFile(path(file))) {
+        return path(file);
+      }
+    }
+    return null;
+  }
+
+  /** Returns whether a volume is mounted at a directory or at a parent of it within {@code top}. */
+  private boolean isOnVolume(String dir, String top) {
+    return mountPoints.stream()
+        .anyMatch(point -> point.startsWith(top) && (dir + "/").startsWith(point + "/"));
+  }
+
+  /**
+   * Returns the broker's log directory: the one that holds data, or else the first mounted one.
+   *
+   * @param brokerId the configured id, or an empty string
+   */
+  Path kafkaLogDir(String hostName, String brokerId) {
+    List<Path> candidates = new ArrayList<>();
+    addIfOnVolume(candidates, "/var/lib/kafka/data", "/var/lib/kafka");
+    addIfOnVolume(candidates, "/bitnami/kafka/data", "/bitnami");
+    if (mountPoints.contains("/kafka")) {
+      candidates.addAll(wurstmeisterLogDirs(hostName, brokerId));
+    } else {
+      addIfOnVolume(candidates, "/kafka/kafka-logs-" + hostName, "/kafka");
+    }
+    addIfOnVolume(candidates, "/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs");
+    addIfOnVolume(candidates, "/tmp/kafka-logs", "/tmp/kafka-logs");
+    candidates.add(defaultDir.resolve("kafka"));
+    return choose(candidates, Volumes::holdsKafkaData, "KAFKA_LOG_DIRS");
+  }
+
+  private void addIfOnVolume(List<Path> candidates, String dir, String top) {
+    if (isOnVolume(dir, top)) {
+      candidates.add(path(dir));
+    }
+  }
+
+  /**
+   * wurstmeister/kafka names its directory after the container's host name, which changes when the
+   * container is recreated with another image. Directories with other names are therefore
+   * candidates too, unless they belong to another broker.
+   */
+  private List<Path> wurstmeisterLogDirs(String hostName, String brokerId) {
+    Path own = path("/kafka/kafka-logs-" + hostName);
+    List<Path> dirs = new ArrayList<>(List.of(own));
+    if (!holdsKafkaData(own)) {
+      boolean anyId = brokerId.isEmpty() || brokerId.equals("-1");
+      for (Path dir : list(path("/kafka"), "kafka-logs-*")) {
+        if (holdsKafkaData(dir) && (anyId || brokerId.equals(storedBrokerId(dir)))) {
+          dirs.add(dir);
+        }
+      }
+    }
+    return dirs;
+  }
+
+  static boolean holdsKafkaData(Path dir) {
+    return Files.exists(dir.resolve(META_PROPERTIES));
+  }
+
+  private static String storedBrokerId(Path dir) {
+    Path file = dir.resolve(META_PROPERTIES);
+    Properties meta = new Properties();
+    try (InputStream in = Files.newInputStream(file)) {
+      meta.load(in);
+    } catch (IOException | IllegalArgumentException e) {
+      throw new ConfigException(
+          "KAFKA_LOG_DIRS is not set, and "
+              + file
+              + " cannot be read to find this broker's directory. Check its permissions, or set"
+              + " KAFKA_LOG_DIRS");
+    }
+    return meta.getProperty("broker.id", meta.getProperty("node.id", "")).trim();
+  }
+
+  /** Returns ZooKeeper's directories: those that hold data, or else the first mounted ones. */
+  ZooKeeperDirs zooKeeperDirs() {
+    List<ZooKeeperDirs> candidates = new ArrayList<>();
+    addPair(candidates, "/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "/var/lib/zookeeper");
+    addPair(candidates, "/bitnami/zookeeper/data", "/bitnami/zookeeper/data", "/bitnami");
+    for (String version : List.of("3.4.13", "3.4.9", "3.4.6")) {
+      String home = "/opt/zookeeper-" + version;
+      addPair(candidates, home + "/data", home + "/data", home);
+    }
+    // Outside a container, /data is often a disk that holds other things.
+    if (list(path("/data"), "*").stream().allMatch(file -> file.endsWith("lost+found"))
+        || Files.exists(path("/data/myid"))
+        || Files.exists(path("/data").resolve(ZOOKEEPER_FILES))) {
+      addPair(candidates, "/data", "/datalog", "/data");
+    }
+    Path own = defaultDir.resolve("zookeeper");
+    candidates.add(new ZooKeeperDirs(own, own));
+    List<Path> dataDirs = candidates.stream().map(ZooKeeperDirs::dataDir).toList();
+    Path chosen = choose(dataDirs, dir -> holdsZooKeeperFiles(dir, "*"), "ZOO_DATA_DIR");
+    return candidates.get(dataDirs.indexOf(chosen));
+  }
+
+  /**
+   * Adds an image's directories. If only one of the two is on a volume, it is used for both
+   * snapshots and the transaction log, because neither is of use without the other.
+   */
+  private void addPair(List<ZooKeeperDirs> candidates, String data, String log, String top) {
+    boolean hasData = isOnVolume(data, top);
+    boolean hasLog = isOnVolume(log, top) && !holdsZooKeeperFiles(path(data), "log.*");
+    if (hasData || hasLog) {
+      candidates.add(new ZooKeeperDirs(path(hasData ? data : log), path(hasLog ? log : data)));
+    }
+  }
+
+  /**
+   * Returns the official image's transaction log directory if it belongs to this data directory.
+   */
+  Path dataLogDirOf(Path dataDir) {
+    List<ZooKeeperDirs> pairs = new ArrayList<>();
+    addPair(pairs, "/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "/var/lib/zookeeper");
+    addPair(pairs, "/data", "/datalog", "/data");
+    return pairs.stream()
+        .filter(pair -> pair.dataDir().equals(dataDir))
+        .map(ZooKeeperDirs::dataLogDir)
+        .findFirst()
+        .orElse(dataDir);
+  }
+
+  static boolean holdsZooKeeperFiles(Path dir, String glob) {
+    return !list(dir.resolve(ZOOKEEPER_FILES), glob).isEmpty();
+  }
+
+  private static Path choose(List<Path> candidates, Predicate<Path> holdsData, String variable) {
+    List<Path> withData = candidates.stream().filter(holdsData).toList();
+    if (withData.size() > 1) {
+      throw new ConfigException(
+          variable
+              + " is not set, and several directories hold data: "
+              + withData
+              + ". Set it to the one to use");
+    }
+    return (withData.isEmpty() ? candidates : withData).get(0);
+  }
+
+  /** Lists a directory. One that is missing or unreadable is reported later, if it is chosen. */
+  private static List<Path> list(Path dir, String glob) {
+    List<Path> files = new ArrayList<>();
+    try (DirectoryStream<Path> stream = Files.newDirectoryStream(dir, glob)) {
+      stream.forEach(files::add);
+    } catch (IOException missingOrUnreadable) {
+      return List.of();
+    }
+    files.sort(null);
+    return files;
+  }
+}
