@@ -1,11 +1,13 @@
 # Sourced by every script in bin/: builds Castellan where there is no build, finds Java, and knows the flags that it runs with.
-# Bash only; no other program runs on the way of a second start.
+# Bash only, so that a second start runs as few other programs as possible.
 
 CASTELLAN_HOME=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 castellan_target=$CASTELLAN_HOME/server/target
 castellan_dist=$castellan_target/dist
 
 say() { printf 'castellan: %s\n' "$*" >&2; }
+
+. "$CASTELLAN_HOME/bin/castellan-paths.sh"
 
 # ---- Java ------------------------------------------------------------------------------------------------------------
 
@@ -44,7 +46,7 @@ find_java() {
     JAVA=$(command -v java || true)
   fi
   if [ ! -x "$JAVA" ]; then
-    say "cannot find ${JAVA:-java on the PATH}. Install JDK 17 or later, and set JAVA_HOME to its directory"
+    say "cannot find ${JAVA:-java on the PATH}. Install Java 17 or later, and set JAVA_HOME to its directory"
     exit 1
   fi
   case $JAVA in /*) ;; *) JAVA=$PWD/$JAVA ;; esac
@@ -132,7 +134,7 @@ run_maven() {
   mkdir -p "$castellan_target"
   if ! (
     set -o pipefail
-    cd "$CASTELLAN_HOME" && "$mvn" -B -Dquick -Dmaven.test.skip=true -Dstyle.color=never -pl server -am package 2>&1 </dev/null | tee "$log" | show_progress
+    cd "$CASTELLAN_HOME" && "$mvn" -B -Dquick -DskipDist -Dmaven.test.skip=true -Dstyle.color=never -pl server -am package 2>&1 </dev/null | tee "$log" | show_progress
   ); then
     grep -m 15 ERROR "$log" >&2
     say "the build failed. Fix the errors in $log and run the command again"
@@ -165,7 +167,9 @@ make_dist() {
 
 # Runs its arguments while no other script does so; the lock ends with the process that holds it.
 with_build_lock() {
-  mkdir -p "$castellan_target"
+  local dir=$castellan_target
+  ! is_release || dir=$castellan_cache
+  mkdir -p "$dir"
   if command -v flock >/dev/null; then
     (
       flock -n 9 || {
@@ -173,22 +177,22 @@ with_build_lock() {
         flock 9
       }
       "$@" 9>&-
-    ) 9>"$castellan_target/build.lock"
+    ) 9>"$dir/build.lock"
     return
   fi
   local holder status
-  until mkdir "$castellan_target/build.lock.d" 2>/dev/null; do
-    holder=$(cat "$castellan_target/build.lock.d/pid" 2>/dev/null || true)
+  until mkdir "$dir/build.lock.d" 2>/dev/null; do
+    holder=$(cat "$dir/build.lock.d/pid" 2>/dev/null || true)
     if [ -n "$holder" ] && ! kill -0 "$holder" 2>/dev/null; then
-      rm -rf "$castellan_target/build.lock.d" # its holder was killed
+      rm -rf "$dir/build.lock.d" # its holder was killed
     else
       sleep 0.2
     fi
   done
-  echo $$ >"$castellan_target/build.lock.d/pid"
+  echo $$ >"$dir/build.lock.d/pid"
   "$@"
   status=$?
-  rm -rf "$castellan_target/build.lock.d"
+  rm -rf "$dir/build.lock.d"
   return $status
 }
 
@@ -234,27 +238,39 @@ archive_is_due() {
   [ "$jar" != "$castellan_jar" ] || [ "$stamp" -nt "$castellan_jar" ] || [ "$stamp" -ot "$castellan_jar" ]
 }
 
-# Sets castellan_jar, castellan_resolver_lib, castellan_archive, castellan_version and archive_flags. Builds only where there is no build: a
-# server that comes back at night must neither wait for Maven nor become another release, because somebody has fetched newer sources.
-ensure_built() {
+# Sets castellan_jar, castellan_resolver_lib, castellan_version, castellan_archive and castellan_cache, its directory. Builds only where there
+# is no build: a server that comes back at night must neither wait for Maven nor become another release, because somebody has fetched
+# newer sources.
+find_build() {
   local name
-  if ! dist_is_whole; then
+  if is_release; then
+    find_release_build
+    return
+  elif ! dist_is_whole; then
     with_build_lock build_if_due || exit 1
   elif [ -f "$castellan_target/castellan-server.jar" ] && ! dist_is_current; then
     say "the sources are newer than this build. Run bin/castellan build to rebuild"
   fi
   read -r name <"$castellan_dist/current"
-  castellan_jar=$castellan_dist/$name/castellan-server.jar
-  castellan_resolver_lib=$castellan_dist/$name/lib/resolver
-  castellan_archive=$castellan_dist/$name/classes-$java_id.jsa
-  read -r castellan_version <"$castellan_dist/$name/version"
-  find_rejected_flags "$castellan_dist/$name/rejected-flags-$java_id"
-  if archive_is_due; then
-    if [ -w "$castellan_dist/$name" ]; then
-      with_build_lock make_archive
-    elif [ -e "$castellan_archive" ]; then
-      say "startup is slower because this installation was moved and its class data archive is stale. Run bin/castellan version once as a user who can write to $castellan_dist/$name"
-    fi
+  castellan_cache=$castellan_dist/$name
+  castellan_jar=$castellan_cache/castellan-server.jar
+  castellan_resolver_lib=$castellan_cache/lib/resolver
+  castellan_archive=$castellan_cache/classes-$java_id.jsa
+  read -r castellan_version <"$castellan_cache/version"
+}
+
+# Like find_build, and sets archive_flags, after creating the class data archive if that is due and possible.
+ensure_built() {
+  local due=""
+  find_build
+  if archive_is_due && { ! is_release || prepare_release_cache; }; then
+    due=yes
+  fi
+  find_rejected_flags "$castellan_cache/rejected-flags-$java_id"
+  if [ -n "$due" ] && [ -w "$castellan_cache" ]; then
+    with_build_lock make_archive
+  elif [ -n "$due" ] && [ -e "$castellan_archive" ]; then
+    say "startup is slower because this installation was moved and its class data archive is stale. Run bin/castellan version once as a user who can write to $castellan_cache"
   fi
   archive_flags=()
   if [ -f "$castellan_archive" ] && [[ $rejected_flags != *" -XX:SharedArchiveFile="* ]]; then
@@ -392,6 +408,20 @@ server_pid() {
   fi
 }
 
+# absolute_path PATH: the path as seen from any directory, or nothing for an empty one.
+absolute_path() {
+  case $1 in "" | /*) printf '%s' "$1" ;; *) printf '%s' "$PWD/${1#./}" ;; esac
+}
+
+# mark_daemon ZOO_CFG SERVER_PROPERTIES PID_FILE: sets daemon_marks, the system properties by which castellan status and stop
+# recognize a daemon of this installation. Any argument may be empty.
+mark_daemon() {
+  daemon_marks=("-Dcastellan.daemon.home=$CASTELLAN_HOME")
+  [ -z "$1" ] || daemon_marks+=("-Dcastellan.daemon.zooCfg=$(absolute_path "$1")")
+  [ -z "$2" ] || daemon_marks+=("-Dcastellan.daemon.serverProperties=$(absolute_path "$2")")
+  [ -z "$3" ] || daemon_marks+=("-Dcastellan.daemon.pidFile=$(absolute_path "$3")")
+}
+
 # wait_until_ready PID READY_FILE SECONDS: 0 when the server answers, 1 when it has ended, 2 when the time is over.
 wait_until_ready() {
   local turns=$(($3 * 20))
@@ -419,16 +449,26 @@ wait_until_gone() {
 
 # ---- ZooKeeper's configuration ---------------------------------------------------------------------------------------
 
+# Whether conf/ holds more than the files that Castellan ships.
+conf_is_used() {
+  local file
+  for file in "$CASTELLAN_HOME"/conf/*; do
+    [[ ! -e $file || $file -ef /etc/castellan/zoo.cfg || $file == */zoo_sample.cfg ]] || return 0
+  done
+  return 1
+}
+
 # find_zoo_cfg [CFG]: sets ZOOCFGDIR and ZOOCFG, the file's path, and reads the environment files of that directory. It is conf/
 # beside bin/, as in ZooKeeper's own tree, or else where CFG lies. The sample in config/ is never taken unasked: in the place of
 # ZooKeeper's script, with its zoo.cfg forgotten, this one would serve an empty tree to the clients of an ensemble.
 find_zoo_cfg() {
-  local file cfg=${1:-${ZOOCFG:-}}
+  local file cfg=${1:-${ZOOCFG:-}} castellan_sources_zk_env=yes
+  set +u # people's files say JVMFLAGS="-Xmx2g $JVMFLAGS", whether it is set or not
+  . "$CASTELLAN_HOME/bin/zkEnv.sh"
   if [ -z "${ZOOCFGDIR:-}" ]; then
     ZOOCFGDIR=$CASTELLAN_HOME/conf
-    case $cfg in */*) [ -d "$ZOOCFGDIR" ] || ZOOCFGDIR=$(dirname "$cfg") ;; esac
+    case $cfg in */*) conf_is_used || ZOOCFGDIR=$(dirname "$cfg") ;; esac
   fi
-  set +u # people's files say JVMFLAGS="-Xmx2g $JVMFLAGS", whether it is set or not
   for file in "$ZOOCFGDIR/zookeeper-env.sh" "$ZOOCFGDIR/java.env"; do
     [ ! -f "$file" ] || . "$file"
   done
@@ -442,13 +482,16 @@ find_zoo_cfg() {
 
 # Ends the script unless the file is there. What the sample names relatively lies in the project.
 need_zoo_cfg() {
+  local sample
   if [ ! -r "$ZOOCFG" ]; then
     say "$ZOOCFG is missing or not readable. Specify a zoo.cfg on the command line, or set ZOOCFGDIR to its directory"
     exit 2
-  elif [ "$ZOOCFG" -ef "$CASTELLAN_HOME/config/zoo.cfg" ]; then
-    ZOOCFG=$CASTELLAN_HOME/config/zoo.cfg
-    cd "$CASTELLAN_HOME" || exit 1
   fi
+  for sample in "$CASTELLAN_HOME"/config/{zoo.cfg,zookeeper.properties}; do
+    [ "$ZOOCFG" -ef "$sample" ] || continue
+    ZOOCFG=$sample
+    enter_sample_dir "$sample"
+  done
 }
 
 # property FILE KEY: the last value of the key, which may end in *, in a properties file. Fails if the server may read another

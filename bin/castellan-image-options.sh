@@ -37,9 +37,9 @@ image_zookeeper_heap() {
   done
 }
 
-# Prints the JVM options. If an option is repeated, the JVM uses the last one, so the defaults come first.
+# Prints the JVM options; call it in a subshell. If an option is repeated, the JVM uses the last one, so the defaults come first.
 image_jvm_options() {
-  local heap port jmx="" host=${KAFKA_JMX_HOSTNAME:-${JMXHOSTNAME:-}}
+  local heap port word jmx="" host=${KAFKA_JMX_HOSTNAME:-${JMXHOSTNAME:-}}
   heap=$(image_zookeeper_heap) && port=$(image_jmx_port) || return
   if [ -n "$port" ]; then
     # RMI would otherwise use a second, random port, which a container does not publish.
@@ -48,5 +48,10 @@ image_jvm_options() {
     [ -n "${KAFKA_JMX_OPTS:-}" ] ||
       jmx+=" -Dcom.sun.management.jmxremote.authenticate=${JMXAUTH:-false} -Dcom.sun.management.jmxremote.ssl=${JMXSSL:-false}"
   fi
+  # The Confluent images pass EXTRA_ARGS to Apache's script, which also takes its own flags from it.
+  set -f
+  for word in ${EXTRA_ARGS:-}; do
+    case $word in -D* | -X* | -javaagent:*) printf '%s ' "$word" ;; esac
+  done
   printf '%s ' "$heap" "${KAFKA_HEAP_OPTS:-}" "${KAFKA_JVM_PERFORMANCE_OPTS:-}" "${KAFKA_GC_LOG_OPTS:-}" "$jmx" "${KAFKA_JMX_OPTS:-}" "${KAFKA_OPTS:-}"
 }

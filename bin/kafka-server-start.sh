@@ -5,17 +5,23 @@ set -u
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/castellan-env.sh"
 
 if [ "${castellan_side:-}" = zookeeper ]; then
-  name=zookeeper file=zookeeper.properties log=zookeeper.log heap=512m sample=$CASTELLAN_HOME/config/zoo.cfg
+  name=zookeeper file=zookeeper.properties log=zookeeper.log heap=512m samples="zoo.cfg zookeeper.properties"
   main=(io.castellan.server.main.QuorumPeerMain org.apache.zookeeper.server.quorum.QuorumPeerMain)
 else
   name=kafkaServer file="server.properties [--override property=value]*" log=server.log heap=1g
-  sample=$CASTELLAN_HOME/config/server.properties
+  samples=server.properties
   main=(io.castellan.server.main.Kafka kafka.Kafka)
 fi
+
+default_name=$name stop_script=${name%Server}-server-stop.sh
 
 usage() {
   cat <<TEXT
 USAGE: $0 [-daemon] [-name NAME] [-loggc] $file
+
+  -daemon     Run in the background. Stop it with castellan stop, or with $stop_script
+  -name NAME  The base name of the daemon's .out file and of the GC log (default: $default_name)
+  -loggc      Write a garbage collection log to LOG_DIR
 
 Environment: KAFKA_HEAP_OPTS, KAFKA_OPTS, KAFKA_JVM_PERFORMANCE_OPTS, KAFKA_GC_LOG_OPTS, JMX_PORT, KAFKA_JMX_OPTS, EXTRA_ARGS,
 JAVA_HOME, LOG_DIR.
@@ -47,21 +53,26 @@ case ${1:-} in
   -h | --help) usage; exit 0 ;;
 esac
 properties=$1
-[ "$properties" -ef "$sample" ] && properties=$sample && cd "$CASTELLAN_HOME" # what it names relatively lies here
+for sample in $samples; do
+  sample=$CASTELLAN_HOME/config/$sample
+  [ "$properties" -ef "$sample" ] && properties=$sample && enter_sample_dir "$sample"
+done
 [ -z "${KAFKA_LOG4J_OPTS:-}" ] || say "KAFKA_LOG4J_OPTS is ignored because Castellan uses Logback. Set -Dlogback.configurationFile=FILE in KAFKA_OPTS instead"
 
 find_java
 ensure_built
-if [ -z "$daemon" ] && [ -n "${LOG_DIR:-$gc_log}" ] && ! mkdir -p "${LOG_DIR:-$CASTELLAN_HOME/logs}"; then
-  say "cannot create the log directory ${LOG_DIR:-$CASTELLAN_HOME/logs}, so logging to the console only. Set LOG_DIR to a writable directory"
+logs=${LOG_DIR:-}
+[ -n "$logs" ] || [ -z "$daemon$gc_log" ] || logs=$(default_log_dir) || logs=$CASTELLAN_HOME/logs
+if [ -z "$daemon" ] && [ -n "$logs" ] && ! mkdir -p "$logs"; then
+  say "cannot create the log directory $logs, so logging to the console only. Set LOG_DIR to a writable directory"
   LOG_DIR="" gc_log=""
 fi
 log_options=()
 if [ -n "$daemon${LOG_DIR:-}" ]; then
-  log_options=(-Dcastellan.log.file="${LOG_DIR:=$CASTELLAN_HOME/logs}/$log")
+  log_options=(-Dcastellan.log.file="$logs/$log")
   [ -n "$daemon" ] || log_options+=(-Dcastellan.log.console=true)
 fi
-LOG_DIR=${LOG_DIR:-$CASTELLAN_HOME/logs}
+LOG_DIR=$logs
 [ -z "$daemon" ] || mkdir -p "$LOG_DIR" || exit 1
 
 options="${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_JMX_OPTS:-} ${KAFKA_OPTS:-}"
@@ -84,7 +95,8 @@ if [ -z "$daemon" ]; then
 fi
 
 ready=$LOG_DIR/$name.ready.$$
-nohup "${java_command[@]}" -Dcastellan.readyFile="$ready" "${server[@]}" >"$LOG_DIR/$name.out" 2>&1 </dev/null &
+if [ "${castellan_side:-}" = zookeeper ]; then mark_daemon "$properties" "" ""; else mark_daemon "" "$properties" ""; fi
+nohup "${java_command[@]}" "${daemon_marks[@]}" -Dcastellan.readyFile="$ready" "${server[@]}" >"$LOG_DIR/$name.out" 2>&1 </dev/null &
 pid=$!
 # Kafka's script returns at once. This one waits a little, so that a wrong file or a port in use is told here.
 wait_until_ready $pid "$ready" 3

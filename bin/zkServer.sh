@@ -7,8 +7,15 @@ usage() {
   cat <<TEXT
 Usage: $0 [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd} [CFG]
 
+  start, stop, restart  Manage a daemon, whose pid file is in dataDir and whose log is in ZOO_LOG_DIR (default: logs/)
+  start-foreground      Run the server and log to the console
+  status                Ask the server for its mode: standalone, leader, follower or observer
+  version               Print the version
+  print-cmd             Print the command line that start would run
+
 CFG is a path, or a file name in the configuration directory (default: zoo.cfg). The configuration directory is ZOOCFGDIR if set,
-otherwise conf/ next to bin/ if it exists, otherwise the directory of CFG. Its java.env and zookeeper-env.sh are sourced if present.
+otherwise conf/ next to bin/. If CFG is a path and conf/ holds no files of yours, it is the directory of CFG. Its java.env and
+zookeeper-env.sh are sourced if present. To begin, copy conf/zoo_sample.cfg to conf/zoo.cfg.
 
 Environment: ZOOCFGDIR, ZOOCFG, ZOO_LOG_DIR, ZOOPIDFILE, ZK_SERVER_HEAP (MB), SERVER_JVMFLAGS, CLIENT_JVMFLAGS, JVMFLAGS,
 ZOO_DATADIR_AUTOCREATE_DISABLE, JMXDISABLE, JMXPORT, JMXAUTH, JMXSSL, JMXHOSTNAME, JMXLOCALONLY, JAVA_HOME.
@@ -28,7 +35,9 @@ case $verb in
 esac
 
 find_zoo_cfg "${2:-}"
-ZOO_LOG_DIR=${ZOO_LOG_DIR:-$CASTELLAN_HOME/logs}
+case $verb in
+  start | stop | restart | print-cmd) [ -n "${ZOO_LOG_DIR:-}" ] || ZOO_LOG_DIR=$(default_log_dir) || exit 1 ;;
+esac
 log_name=zookeeper-${USER:-$(id -un)}-server-${HOSTNAME:-localhost}
 case $verb in
   version) ;;
@@ -88,7 +97,8 @@ prepare() {
 }
 
 daemon_options() {
-  java_options+=(-Dcastellan.log.file="$ZOO_LOG_DIR/$log_name.log" -Dcastellan.readyFile="$ZOOPIDFILE.ready")
+  mark_daemon "$ZOOCFG" "" "$ZOOPIDFILE"
+  java_options+=("${daemon_marks[@]}" -Dcastellan.log.file="$ZOO_LOG_DIR/$log_name.log" -Dcastellan.readyFile="$ZOOPIDFILE.ready")
 }
 
 start() {
