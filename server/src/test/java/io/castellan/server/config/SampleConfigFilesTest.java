@@ -38,18 +38,43 @@ class SampleConfigFilesTest {
     }
   }
 
+  @Test
+  void tutorialAndDebianSamplesSetNoIgnoredProperties() throws IOException {
+    for (String name :
+        List.of(
+            "conf/zoo_sample.cfg",
+            "config/zookeeper.properties",
+            "server/src/dist/deb/etc/zoo.cfg")) {
+      Path file = projectRoot().resolve(name);
+      Map<String, String> entries = StrictPropertiesParser.read(file);
+      entries.put("dataDir", dataDir.toString());
+
+      assertOnlyEffectiveKeys(file, ZooCfg.of(entries, Map.of()).report());
+    }
+    Path broker = projectRoot().resolve("server/src/dist/deb/etc/server.properties");
+    assertOnlyEffectiveKeys(broker, BrokerConfig.load(broker, List.of()).report());
+  }
+
   private static void assertOnlyEffectiveKeys(Path file, KeyReport report) {
     assertEquals(List.of(), report.unknown(), file.toString());
     assertEquals(List.of(), report.withoutEffectLines(), file.toString());
   }
 
-  private static List<Path> samples(String suffix) throws IOException {
+  private static Path projectRoot() {
     Path dir = Path.of("").toAbsolutePath();
     while (!Files.exists(dir.resolve("config/zoo.cfg"))) {
       dir = Objects.requireNonNull(dir.getParent(), "not inside the project");
     }
-    try (Stream<Path> files = Files.list(dir.resolve("config"))) {
-      List<Path> found = files.filter(file -> file.toString().endsWith(suffix)).toList();
+    return dir;
+  }
+
+  private static List<Path> samples(String suffix) throws IOException {
+    try (Stream<Path> files = Files.list(projectRoot().resolve("config"))) {
+      List<Path> found =
+          files
+              .filter(file -> file.toString().endsWith(suffix))
+              .filter(file -> !file.endsWith("zookeeper.properties"))
+              .toList();
       assertEquals(2, found.size(), found::toString);
       return found;
     }

@@ -1,0 +1,156 @@
+package io.castellan.compat.distribution;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ReadinessProbe;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+@EnabledOnOs(OS.LINUX)
+class ReleaseArchiveTest {
+  private static final Pattern COORDINATES =
+      Pattern.compile("^[\\w.-]+:([\\w.-]+):([\\w.-]+)$", Pattern.MULTILINE);
+
+  @TempDir Path directory;
+
+  @Test
+  void noticesListExactlyTheShippedLibraries() throws Exception {
+    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+      Set<String> shipped = new TreeSet<>();
+      for (String lib : List.of("lib", "lib/resolver")) {
+        for (Path jar : UnpackedArchive.list(archive.home().resolve(lib), "*.jar")) {
+          shipped.add(String.valueOf(jar.getFileName()).replaceAll("(-linux-\\w+)?\\.jar$", ""));
+        }
+      }
+      Set<String> listed = new TreeSet<>(Set.of("castellan-server"));
+      COORDINATES
+          .matcher(Files.readString(archive.home().resolve("THIRD-PARTY-NOTICES")))
+          .results()
+          .forEach(library -> listed.add(library.group(1) + "-" + library.group(2)));
+
+      assertEquals(shipped, listed);
+    }
+  }
+
+  @Test
+  void startsAndStopsBothServersFromTheSampleFiles() throws Exception {
+    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+      for (String file : List.of("LICENSE", "conf/zoo_sample.cfg", "docs/installation.md")) {
+        assertTrue(Files.isRegularFile(archive.home().resolve(file)), file);
+      }
+      int zooKeeperPort = PortAllocator.free();
+      int brokerPort = PortAllocator.free();
+      String zooCfg =
+          copy(
+              archive,
+              "config/zookeeper.properties",
+              "config/my-zookeeper.properties",
+              List.of("clientPort=" + zooKeeperPort, "clientPortAddress=127.0.0.1"));
+      String properties = brokerFile(archive, 0, brokerPort, "127.0.0.1:" + zooKeeperPort);
+
+      archive.run("castellan", "start", "--zoo-cfg", zooCfg, "--server-properties", properties);
+      assertTrue(ReadinessProbe.kafka(brokerPort).isReady());
+      assertTrue(archive.run("castellan", "status").contains(properties));
+      archive.run("castellan", "stop");
+
+      String log = Files.readString(archive.home().resolve("logs/castellan.log"));
+      assertTrue(log.contains("Castellan has shut down"), log);
+      assertEquals(1, UnpackedArchive.list(archive.home().resolve("lib/cds"), "*.jsa").size());
+    }
+  }
+
+  /** Three ZooKeeper servers and three brokers, with Apache's tools downloaded on first use. */
+  @Test
+  void classicTutorialSurvivesKilledBroker() throws Exception {
+    assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
+    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+      String zooKeeper = startEnsemble(archive);
+      List<String> files = new ArrayList<>();
+      List<String> brokers = new ArrayList<>();
+      for (int id = 0; id < 3; id++) {
+        int port = PortAllocator.free();
+        files.add(brokerFile(archive, id, port, zooKeeper));
+        brokers.add("127.0.0.1:" + port);
+        archive.run("kafka-server-start.sh", "-daemon", files.get(id));
+        Await.until("broker " + id, Await.scaledTimeout(60), ReadinessProbe.kafka(port)::isReady);
+      }
+      String bootstrap = String.join(",", brokers);
+      String ids = archive.run("zkCli.sh", "-server", zooKeeper, "ls", "/brokers/ids");
+      assertTrue(ids.contains("[0, 1, 2]"), ids);
+
+      String create = "--create --topic t --replica-assignment 0:1:2 --zookeeper " + zooKeeper;
+      archive.run("kafka-topics.sh", create.split(" "));
+      String[] produce = {"--topic=t", "--broker-list", bootstrap, "--request-required-acks=all"};
+      archive.runWithInput("before\n", "kafka-console-producer.sh", produce);
+      archive.kill(files.get(0));
+      archive.runWithInput("after\n", "kafka-console-producer.sh", produce);
+
+      String consume = "--topic t --from-beginning --max-messages 2 --bootstrap-server ";
+      assertEquals(
+          "before\nafter\n",
+          archive.run("kafka-console-consumer.sh", (consume + bootstrap).split(" ")));
+      archive.run("castellan", "stop", "--all");
+    }
+  }
+
+  /** Starts three servers from copies of zoo_sample.cfg and returns their connect string. */
+  private String startEnsemble(UnpackedArchive archive) throws Exception {
+    List<String> servers = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      servers.add(
+          "server.%d=127.0.0.1:%d:%d".formatted(id, PortAllocator.free(), PortAllocator.free()));
+    }
+    List<String> addresses = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      int port = PortAllocator.free();
+      Path data = Files.createDirectory(directory.resolve("zookeeper" + id));
+      Files.writeString(data.resolve("myid"), id + "\n");
+      List<String> lines = new ArrayList<>(servers);
+      lines.addAll(List.of("dataDir=" + data, "clientPort=" + port, "clientPortAddress=127.0.0.1"));
+      copy(archive, "conf/zoo_sample.cfg", "conf/zoo" + id + ".cfg", lines);
+      archive.run("zkServer.sh", "start", "zoo" + id + ".cfg");
+      addresses.add("127.0.0.1:" + port);
+    }
+    return String.join(",", addresses);
+  }
+
+  private static String brokerFile(UnpackedArchive archive, int id, int port, String zooKeeper)
+      throws IOException {
+    return copy(
+        archive,
+        "config/server.properties",
+        "config/server-" + id + ".properties",
+        List.of(
+            "broker.id=" + id,
+            "listeners=PLAINTEXT://127.0.0.1:" + port,
+            "log.dirs=data/kafka-" + id,
+            "zookeeper.connect=" + zooKeeper));
+  }
+
+  /** Copies a sample file with some of its lines replaced, and returns the name of the copy. */
+  private static String copy(UnpackedArchive archive, String from, String to, List<String> changes)
+      throws IOException {
+    List<String> lines = new ArrayList<>(Files.readAllLines(archive.home().resolve(from)));
+    for (String change : changes) {
+      lines.removeIf(line -> line.startsWith(change.substring(0, change.indexOf('=') + 1)));
+      lines.add(change);
+    }
+    Files.write(archive.home().resolve(to), lines);
+    return to;
+  }
+}

@@ -1,0 +1,20 @@
+Third-party notices
+
+Castellan ships the following libraries, unmodified, in lib/ and lib/resolver/. Each remains under its own license, and
+any license and notice files that its authors include are inside its jar. Source code is available from each project's
+site, and from Maven repositories under the coordinates below. Where several licenses are listed, see the project's terms
+for how they apply.
+<#list dependencyMap as entry>
+<#assign library = entry.getKey()/>
+
+${library.groupId}:${library.artifactId}:${library.version}
+<#if library.url??>
+  Project: ${library.url}
+</#if>
+<#if library.organization?? && library.organization.name??>
+  Authors: ${library.organization.name}
+</#if>
+<#list library.licenses as license>
+  License: ${license.name}<#if license.url??> (${license.url})</#if>
+</#list>
+</#list>
