@@ -162,6 +162,10 @@ final class BrokerSupervisor implements AutoCloseable {
     if (starting != null) {
       starting.interrupt();
     }
+    if (lane.hasFailed()) {
+      stopBroker();
+      return;
+    }
     CompletableFuture<Void> closed = new CompletableFuture<>();
     lane.execute(
         () -> {

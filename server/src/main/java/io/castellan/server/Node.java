@@ -26,6 +26,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,8 +37,10 @@ import org.slf4j.LoggerFactory;
  * One running Castellan server, and the only class that depends on both the ZooKeeper and the Kafka
  * side. Starts the components in order and closes them in reverse order.
  *
- * <p>Not thread-safe: one thread starts it, and the same or another thread closes it later. Each
- * component has its own owning thread.
+ * <p>A fatal failure, such as a failed disk or a broken invariant, stops the node and completes
+ * {@link #failure}. The JVM keeps running.
+ *
+ * <p>Thread-safe. Each component has its own owning thread.
  */
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
@@ -61,7 +65,20 @@ public final class Node implements AutoCloseable {
   private @Nullable ZooKeeperServer zooKeeperServer;
   private @Nullable BrokerSupervisor brokerSupervisor;
 
-  private Node() {}
+  private @Nullable KafkaBroker unsupervisedBroker;
+
+  private final boolean haltsOnFailure;
+  private final CompletableFuture<Throwable> stoppedByFailure = new CompletableFuture<>();
+
+  /** Guards the next two fields. Unlike the node's monitor, it is never held while waiting. */
+  private final Object failureLock = new Object();
+
+  private @Nullable Thread startingThread = Thread.currentThread();
+  private @Nullable IllegalStateException fatalFailure;
+
+  private Node(boolean haltsOnFailure) {
+    this.haltsOnFailure = haltsOnFailure;
+  }
 
   /**
    * Starts the servers that have a config, and returns when they are ready to serve.
@@ -74,22 +91,55 @@ public final class Node implements AutoCloseable {
    */
   public static Node start(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
       throws Exception {
-    Node node = new Node();
+    return startHaltingOnFailure(zooKeeper, broker);
+  }
+
+  static Node startEmbedded(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
+      throws Exception {
+    return new Node(false).startOrClose(zooKeeper, broker);
+  }
+
+  /**
+   * Like {@link #start}, for a node that has the process to itself: a fatal failure halts the
+   * process with exit code 1.
+   */
+  static Node startHaltingOnFailure(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
+      throws Exception {
+    return new Node(true).startOrClose(zooKeeper, broker);
+  }
+
+  private Node startOrClose(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
+      throws Exception {
+    Exception startFailure = null;
     try {
-      prepareNativeLibraries(zooKeeper, broker);
-      if (zooKeeper != null) {
-        node.startZooKeeper(zooKeeper);
-      }
-      if (broker != null) {
-        node.startBroker(broker, zooKeeper != null && zooKeeper.ensemble() != null);
-      }
-      return node;
+      startComponents(zooKeeper, broker);
     } catch (IOException | StorageException | BrokerClusterJoinException e) {
-      node.close();
-      throw new StartException(e);
+      startFailure = new StartException(e);
     } catch (Exception e) {
-      node.close();
-      throw e;
+      startFailure = e;
+    }
+    synchronized (failureLock) {
+      startingThread = null;
+      if (fatalFailure != null) {
+        boolean unused = Thread.interrupted(); // The interrupt came from stopAfterFailure.
+        startFailure = new StartException(fatalFailure);
+      }
+    }
+    if (startFailure != null) {
+      close();
+      throw startFailure;
+    }
+    return this;
+  }
+
+  private synchronized void startComponents(
+      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) throws Exception {
+    prepareNativeLibraries(zooKeeper, broker);
+    if (zooKeeper != null) {
+      startZooKeeper(zooKeeper);
+    }
+    if (broker != null) {
+      startBroker(broker, zooKeeper != null && zooKeeper.ensemble() != null);
     }
   }
 
@@ -108,8 +158,7 @@ public final class Node implements AutoCloseable {
     }
     Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).forEach(fallbacks::add);
     BundledNativeLibraryLoader.setFallbackDirectories(fallbacks);
-    if (!"nio".equals(System.getProperty("castellan.transport"))
-        && System.getProperty("os.name", "").equals("Linux")) {
+    if (NettyTransport.mayUseEpoll() && System.getProperty("os.name", "").equals("Linux")) {
       BundledNativeLibraryLoader.loadNetty(Epoll::isAvailable);
     }
   }
@@ -130,7 +179,7 @@ public final class Node implements AutoCloseable {
         config.listener().port());
     NettyTransport transport = resources.add(NettyTransport.open("zk-io", ZOOKEEPER_EVENT_LOOPS));
     zooKeeperServer =
-        resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, Node::onLaneFailure));
+        resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, this::onLaneFailure));
     summary.addZooKeeper(config, zooKeeperServer.address(), zooKeeperServer.secureAddress());
   }
 
@@ -153,13 +202,13 @@ public final class Node implements AutoCloseable {
           new BrokerSupervisor(
               onAllLogDirsOffline -> newBroker(waitingConfig, onAllLogDirsOffline),
               BROKER_RESTART_BACKOFF_MS,
-              Node::onLaneFailure);
+              this::onLaneFailure);
       supervisor.start();
       brokerSupervisor = resources.add(supervisor);
       summary.addBroker(config, supervisor.broker());
     } else {
-      KafkaBroker broker = resources.add(newBroker(config, Node::onAllLogDirsOffline));
-      summary.addBroker(config, broker);
+      unsupervisedBroker = resources.add(newBroker(config, this::onAllLogDirsOffline));
+      summary.addBroker(config, unsupervisedBroker);
     }
   }
 
@@ -170,7 +219,7 @@ public final class Node implements AutoCloseable {
             config, transport -> zkServers(transport, config.zooKeeper())),
         transport -> zkServers(transport, config.zooKeeper()),
         Clock.SYSTEM,
-        Node::onLaneFailure,
+        this::onLaneFailure,
         onAllLogDirsOffline);
   }
 
@@ -214,18 +263,52 @@ public final class Node implements AutoCloseable {
     return brokerSupervisor != null && brokerSupervisor.hasFailed();
   }
 
-  /** Closes all started components in reverse order, continuing if one of them fails to close. */
-  @Override
-  public void close() {
-    resources.close();
+  /**
+   * Returns the running broker, or null if the node has none or its log directories have failed.
+   */
+  @Nullable KafkaBroker broker() {
+    return brokerSupervisor != null ? brokerSupervisor.broker() : unsupervisedBroker;
   }
 
   /**
-   * Halts the process after a lane has failed. The components are deliberately not closed, because
-   * closing them could write untrustworthy state. Requests that the lane has not yet acknowledged
-   * get no response.
+   * Returns a stage that completes with the cause once a fatal failure has stopped this node and
+   * its ports and directories are free. It never completes for a node that does not fail.
    */
-  private static void onLaneFailure(Lane lane, Throwable cause) {
+  public CompletionStage<Throwable> failure() {
+    return stoppedByFailure.minimalCompletionStage();
+  }
+
+  /** Returns the fatal failure as soon as it has occurred, or null. */
+  @Nullable Throwable fatalFailure() {
+    synchronized (failureLock) {
+      return fatalFailure;
+    }
+  }
+
+  /** Closes all started components in reverse order, continuing if one of them fails to close. */
+  @Override
+  public synchronized void close() {
+    resources.close();
+  }
+
+  /** Closes the node without a clean shutdown; see {@link KafkaBroker#markKilled}. */
+  void kill() {
+    KafkaBroker broker = broker();
+    if (broker != null) {
+      broker.markKilled();
+    }
+    close();
+  }
+
+  /**
+   * Stops the node after a lane has failed. Requests that the lane has not yet acknowledged get no
+   * response. A process halts without closing its components, so that nothing more is written.
+   */
+  private void onLaneFailure(Lane lane, Throwable cause) {
+    if (!haltsOnFailure) {
+      stopAfterFailure("lane " + lane.name() + " failed: " + cause, cause);
+      return;
+    }
     try {
       LOG.error("Castellan is halting because lane {} failed: {}", lane.name(), cause.toString());
     } finally {
@@ -233,11 +316,44 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** Halts the process when all log directories are offline, as Apache Kafka does. */
-  private static void onAllLogDirsOffline() {
+  /** Stops the node when all log directories are offline, as Apache Kafka does. */
+  private void onAllLogDirsOffline() {
+    if (!haltsOnFailure) {
+      stopAfterFailure("all directories in log.dirs are offline", null);
+      return;
+    }
     LOG.error(
         "Castellan is halting because all directories in log.dirs are offline. Fix the disk errors"
             + " logged above and restart");
     Runtime.getRuntime().halt(EXIT_FAILED);
+  }
+
+  private void stopAfterFailure(String reason, @Nullable Throwable cause) {
+    IllegalStateException failure =
+        new IllegalStateException("The node stopped because " + reason, cause);
+    synchronized (failureLock) {
+      if (fatalFailure != null) {
+        return;
+      }
+      fatalFailure = failure;
+      LOG.error("The node is stopping because {}", reason);
+      if (startingThread != null) {
+        // It may be waiting for the failed lane. It closes the node and throws the failure.
+        startingThread.interrupt();
+        return;
+      }
+    }
+    // The caller is a lane or an event loop, which cannot wait for its own termination.
+    Lane stopper = new Lane("node-stopper", 1, Clock.SYSTEM, (lane, stopFailure) -> {});
+    stopper.execute(
+        () -> {
+          try {
+            kill();
+          } finally {
+            stopper.close();
+            stoppedByFailure.complete(failure);
+          }
+        });
+    stopper.start();
   }
 }

@@ -230,6 +230,29 @@ class NodeTest {
         brokerOnlyFailure.getMessage());
   }
 
+  @Test
+  void fatalFailureStopsTheNodeButNotTheJvm() throws Exception {
+    int port = FreePorts.free();
+    int kafkaPort = FreePorts.free();
+    Map<String, String> props = new HashMap<>(brokerProps("localhost:" + port, "logs"));
+    props.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
+    Path logs = directory.resolve("logs");
+    try (Node node = Node.startEmbedded(zooKeeper(port), BrokerConfig.of(props));
+        Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort))) {
+      Files.move(logs, directory.resolve("gone"));
+      Files.writeString(logs, "no directory");
+      admin.createTopics(List.of(new NewTopic("t", 1, (short) 1)));
+
+      Throwable failure = node.failure().toCompletableFuture().get(60, TimeUnit.SECONDS);
+
+      admin.close(Duration.ZERO);
+      assertEquals(
+          "The node stopped because all directories in log.dirs are offline", failure.getMessage());
+      assertThrows(ConnectException.class, () -> fourLetterWord(port, "srvr"));
+      assertThrows(ConnectException.class, () -> fourLetterWord(kafkaPort, "srvr"));
+    }
+  }
+
   private static void awaitRefused(int port) throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (true) {

@@ -2,6 +2,7 @@ package io.castellan.server.auth;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigFileCharsetDecoder;
+import io.castellan.server.lifecycle.EmbeddedMode;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -98,6 +99,11 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
 
   private static @Nullable Configuration configuration(@Nullable String file) throws IOException {
     if (file == null) {
+      if (EmbeddedMode.isEnabled()) {
+        // The JVM caches its default configuration on first use, even an empty one, and would then
+        // ignore a JAAS file that the application names later.
+        return null;
+      }
       try {
         return Configuration.getConfiguration();
       } catch (SecurityException noFile) {

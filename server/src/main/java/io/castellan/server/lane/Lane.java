@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An exception from a task or hook means that an invariant is broken. The lane stops
  * immediately, so that no task uses possibly corrupt state. It then calls its failure handler,
- * which halts the process in production. Everything that was acknowledged is already on disk.
+ * which stops the server. Everything that was acknowledged is already on disk.
  *
  * <p>Tests and simulations can leave a lane unstarted and run its tasks on their own thread with
  * {@link #runOnce}.
@@ -424,6 +424,11 @@ public final class Lane implements Executor, AutoCloseable {
    */
   public boolean isTerminated() {
     return thread == null || stopped.getCount() == 0;
+  }
+
+  /** Returns whether an exception has stopped the lane, so that it runs no further task. */
+  public boolean hasFailed() {
+    return failed;
   }
 
   /**

@@ -3,13 +3,17 @@ package io.castellan.server.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
+import io.castellan.server.lifecycle.EmbeddedMode;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Reads and changes logger levels at runtime. Changes last until the next restart. Thread-safe. */
+/**
+ * Reads and changes logger levels at runtime. Changes last until the next restart. With another
+ * back end than Logback, or in {@link EmbeddedMode}, there are no loggers to manage. Thread-safe.
+ */
 public final class LoggerLevelManager {
   /** The name of the root logger. */
   public static final String ROOT = "root";
@@ -22,17 +26,7 @@ public final class LoggerLevelManager {
 
   /** Returns the effective level of every existing logger. */
   public static Map<String, String> all() {
-    Map<String, String> levels = new TreeMap<>();
-    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
-      for (Logger logger : context.getLoggerList()) {
-        levels.put(nameOf(logger), logger.getEffectiveLevel().toString());
-      }
-    }
-    return levels;
-  }
-
-  private static String nameOf(Logger logger) {
-    return logger.getName().equals(org.slf4j.Logger.ROOT_LOGGER_NAME) ? ROOT : logger.getName();
+    return managesLoggers() ? Logback.levels() : Map.of();
   }
 
   /**
@@ -42,9 +36,37 @@ public final class LoggerLevelManager {
    * @param level one of {@link #LEVELS}, or null to inherit the level again
    */
   public static void set(String name, @Nullable String level) {
-    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+    if (managesLoggers()) {
+      Logback.set(name, level);
+    }
+  }
+
+  private static boolean managesLoggers() {
+    return !EmbeddedMode.isEnabled()
+        && LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.");
+  }
+
+  /** A separate class, so that Logback's classes are needed only if it is the logging back end. */
+  private static final class Logback {
+    private static LoggerContext context() {
+      return (LoggerContext) LoggerFactory.getILoggerFactory();
+    }
+
+    static Map<String, String> levels() {
+      Map<String, String> levels = new TreeMap<>();
+      for (Logger logger : context().getLoggerList()) {
+        levels.put(nameOf(logger), logger.getEffectiveLevel().toString());
+      }
+      return levels;
+    }
+
+    private static String nameOf(Logger logger) {
+      return logger.getName().equals(org.slf4j.Logger.ROOT_LOGGER_NAME) ? ROOT : logger.getName();
+    }
+
+    static void set(String name, @Nullable String level) {
       Logger logger =
-          context.getLogger(name.equals(ROOT) ? org.slf4j.Logger.ROOT_LOGGER_NAME : name);
+          context().getLogger(name.equals(ROOT) ? org.slf4j.Logger.ROOT_LOGGER_NAME : name);
       logger.setLevel(
           level == null ? null : Level.toLevel(level.equals("FATAL") ? "ERROR" : level));
     }

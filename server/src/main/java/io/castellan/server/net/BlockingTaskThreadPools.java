@@ -1,5 +1,6 @@
 package io.castellan.server.net;
 
+import io.castellan.server.lifecycle.EmbeddedMode;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -13,7 +14,11 @@ import java.util.concurrent.TimeUnit;
  * at most one task at a time, which bounds the queues.
  */
 public final class BlockingTaskThreadPools {
-  private static final int IDLE_SECONDS = 10;
+  private static final int IDLE_MS = 10_000;
+
+  /** The pools outlive a server, and their threads must not stay behind in an application's JVM. */
+  private static final int EMBEDDED_IDLE_MS = 1;
+
   private static final Executor CPU_POOL =
       pool("slow-task", Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
   private static final Executor DNS_POOL = pool("dns-lookup", 8);
@@ -53,8 +58,8 @@ public final class BlockingTaskThreadPools {
         new ThreadPoolExecutor(
             threads,
             threads,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
+            EmbeddedMode.isEnabled() ? EMBEDDED_IDLE_MS : IDLE_MS,
+            TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
             new DefaultThreadFactory(name, true));
     pool.allowCoreThreadTimeOut(true);

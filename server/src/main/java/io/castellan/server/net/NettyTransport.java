@@ -1,5 +1,6 @@
 package io.castellan.server.net;
 
+import io.castellan.server.lifecycle.EmbeddedMode;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
@@ -49,7 +50,7 @@ public record NettyTransport(
    * @param threads the number of event loops
    */
   public static NettyTransport open(String threadName, int threads) {
-    boolean epoll = !"nio".equals(System.getProperty("castellan.transport")) && Epoll.isAvailable();
+    boolean epoll = mayUseEpoll() && Epoll.isAvailable();
     IoHandlerFactory io = epoll ? HalfCloseEpollHandler.newFactory() : NioIoHandler.newFactory();
     EventLoopGroup loops =
         new TimeSlicedEventLoopGroup(threads, new DefaultThreadFactory(threadName), io);
@@ -66,6 +67,14 @@ public record NettyTransport(
             NioServerSocketChannel.class,
             NioSocketChannel.class,
             ChannelSecurityInitializer.NONE);
+  }
+
+  /**
+   * Returns false if NIO is forced. {@link EmbeddedMode} forces it, because choosing where Netty
+   * extracts its native library takes a system property.
+   */
+  public static boolean mayUseEpoll() {
+    return !EmbeddedMode.isEnabled() && !"nio".equals(System.getProperty("castellan.transport"));
   }
 
   /** Returns a transport with the same event loops and the given connection security. */

@@ -1,6 +1,7 @@
 package io.castellan.server.storage;
 
 import com.github.luben.zstd.util.Native;
+import io.castellan.server.lifecycle.EmbeddedMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -70,8 +71,18 @@ public final class BundledNativeLibraryLoader {
               "org.xerial.snappy.lib.path",
               "org.xerial.snappy.use.systemlib",
               "org.xerial.snappy.disable.bundled.libs"),
-          directory ->
-              withProperty(SNAPPY_DIRECTORY, directory, () -> Snappy.maxCompressedLength(0)));
+          BundledNativeLibraryLoader::loadSnappy);
+    }
+  }
+
+  private static void loadSnappy(Path directory) {
+    if (EmbeddedMode.isEnabled()) {
+      // The application's own copy of snappy-java would read the property too. Let the library use
+      // its default directory, and have it delete the extracted file.
+      Snappy.maxCompressedLength(0);
+      Snappy.cleanUp();
+    } else {
+      withProperty(SNAPPY_DIRECTORY, directory, () -> Snappy.maxCompressedLength(0));
     }
   }
 

@@ -244,8 +244,14 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
 
     // At shutdown, after the lanes have stopped, write a snapshot if data files have gone missing.
+    // After a lane has failed, the tree cannot be trusted.
     resources.addUnlessInUse(
-        () -> directories.snapshotIfFilesAreMissing(tree), this::hasRunningLane);
+        () -> {
+          if (storageLanes.stream().noneMatch(Lane::hasFailed)) {
+            directories.snapshotIfFilesAreMissing(tree);
+          }
+        },
+        this::hasRunningLane);
     return new Storage(directories, tree, committedLog);
   }
 

@@ -224,6 +224,14 @@ public final class ZkClient implements AutoCloseable {
     return session.close();
   }
 
+  /**
+   * Stops the client as the death of its process would: the session and its ephemeral nodes remain
+   * until the session expires.
+   */
+  public void abandon() {
+    session.abandon();
+  }
+
   /** Calls {@link #closeAndConfirm} and ignores whether the server confirmed. */
   @Override
   public void close() {

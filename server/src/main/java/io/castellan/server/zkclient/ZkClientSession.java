@@ -145,6 +145,19 @@ final class ZkClientSession {
     return false;
   }
 
+  /** Closes the connection but not the session, which remains on the server until it expires. */
+  void abandon() {
+    try {
+      loop.execute(
+          () -> {
+            finalError = KeeperError.SESSION_EXPIRED;
+            finishClose();
+          });
+    } catch (RejectedExecutionException loopEnded) {
+      // The event loop has closed the connection already.
+    }
+  }
+
   private void takeSubmissions() {
     drainScheduled.set(false);
     PendingZkClientRequest<?> op;

@@ -6,6 +6,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.SharedQueueExecutor;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -22,19 +23,32 @@ final class BrokerResourceManager implements AutoCloseable {
   private final BiConsumer<Lane, Throwable> onFailure;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final ReverseOrderResourceCloser maintenance = new ReverseOrderResourceCloser();
+  private final CompletableFuture<Void> killed = new CompletableFuture<>();
   private final Lane maintenanceLane;
   private @Nullable LogManager logManager;
 
   BrokerResourceManager(Clock clock, BiConsumer<Lane, Throwable> onFailure) {
     this.clock = clock;
-    this.onFailure = onFailure;
+    this.onFailure =
+        (lane, cause) -> {
+          killed.complete(null);
+          onFailure.accept(lane, cause);
+        };
     this.maintenanceLane =
-        maintenance.add(new Lane("log-maintenance", LANE_CAPACITY, clock, onFailure));
+        maintenance.add(new Lane("log-maintenance", LANE_CAPACITY, clock, this.onFailure));
     maintenanceLane.start();
   }
 
   Clock clock() {
     return clock;
+  }
+
+  /**
+   * Returns a future that completes when the broker is killed or one of its lanes fails. From then
+   * on, closing the broker must not look like a clean shutdown to the cluster or the next startup.
+   */
+  CompletableFuture<Void> killed() {
+    return killed;
   }
 
   /** Returns the lane for periodic tasks, which may block briefly on a disk or on DNS. */
@@ -53,6 +67,7 @@ final class BrokerResourceManager implements AutoCloseable {
    */
   void addLogManager(LogManager startedLogManager) {
     logManager = add(startedLogManager);
+    killed.thenRun(startedLogManager::skipCleanShutdown);
   }
 
   /**

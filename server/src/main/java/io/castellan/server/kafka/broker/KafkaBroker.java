@@ -73,6 +73,7 @@ public final class KafkaBroker implements AutoCloseable {
   private final ReverseOrderResourceCloser locks = new ReverseOrderResourceCloser();
 
   private @Nullable BrokerListenerManager listeners;
+  private @Nullable BrokerLifecycle lifecycle;
   private @Nullable MetricsSource metrics;
 
   private KafkaBroker(BrokerConfig config, BrokerResourceManager runtime) {
@@ -132,6 +133,8 @@ public final class KafkaBroker implements AutoCloseable {
     // dynamic listeners are bound before log recovery, so that a port that is in use is reported
     // early.
     BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
+    this.lifecycle = lifecycle;
+    runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
     ClusterAndBrokerId identity = resolveIdentity(lifecycle, directories);
     BrokerListenerReconfigurer listenerReconfigurer =
         network.applyDynamicConfig(lifecycle, maintenanceLane);
@@ -206,7 +209,7 @@ public final class KafkaBroker implements AutoCloseable {
 
     // Start monitoring, and only then begin to serve clients.
     metrics = monitoring.start(network, lifecycle, storage, coordinators);
-    serving.add(() -> await(replication.controlledShutdown()));
+    serving.add(() -> shutDownUnlessKilled(replication));
     network.open(maintenanceLane);
     log.info(
         "broker started id={} cluster={} ms={}",
@@ -328,6 +331,26 @@ public final class KafkaBroker implements AutoCloseable {
 
   private BrokerListenerManager listeners() {
     return Objects.requireNonNull(listeners, "The broker has not started");
+  }
+
+  /** Returns the broker's access to the cluster's metadata and to ZooKeeper. */
+  public BrokerLifecycle lifecycle() {
+    return Objects.requireNonNull(lifecycle, "The broker has not started");
+  }
+
+  private void shutDownUnlessKilled(ReplicationComponentFactory replication) throws Exception {
+    if (!runtime.killed().isDone()) {
+      await(CompletableFuture.anyOf(replication.controlledShutdown(), runtime.killed()));
+    }
+  }
+
+  /**
+   * Makes {@link #close} look like the death of the process: there is no controlled shutdown, the
+   * ZooKeeper session is left to expire, and the next startup runs log recovery. May be called on
+   * any thread.
+   */
+  public void markKilled() {
+    runtime.killed().complete(null);
   }
 
   /** Hands over leadership, stops serving, leaves the cluster and closes the logs. */

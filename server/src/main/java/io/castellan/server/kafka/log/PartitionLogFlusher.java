@@ -129,11 +129,12 @@ final class PartitionLogFlusher {
           .write(directory, HostCrashDetector.currentBootId());
       return true;
     } catch (StorageException e) {
-      log.atLevel(markFailureLogged ? Level.DEBUG : Level.WARN)
-          .log(
-              "Failed to write the recovery mark; recovery after a crash will scan more of the log"
-                  + " reason={}",
-              e.getMessage());
+      RateLimitedPartitionLogger.logAt(
+          log,
+          markFailureLogged ? Level.DEBUG : Level.WARN,
+          "Failed to write the recovery mark; recovery after a crash will scan more of the log"
+              + " reason={}",
+          e.getMessage());
       markFailureLogged = true;
       return false;
     }

@@ -57,9 +57,11 @@ public final class RateLimitedPartitionLogger {
     if (suppressed && window.examples.size() < MAX_EXAMPLES) {
       window.examples.add(partition);
     }
-    logger
-        .atLevel(suppressed ? Level.DEBUG : level)
-        .log(message + " partition=" + partition + (format.isEmpty() ? "" : " " + format), values);
+    logAt(
+        logger,
+        suppressed ? Level.DEBUG : level,
+        message + " partition=" + partition + (format.isEmpty() ? "" : " " + format),
+        values);
     if (window.lines == 1) {
       afterWindow.execute(() -> summarize(logger, level, message, window));
     }
@@ -68,13 +70,24 @@ public final class RateLimitedPartitionLogger {
   private void summarize(Logger logger, Level level, String message, Window window) {
     windows.remove(message);
     if (window.lines > MAX_LINES) {
-      logger
-          .atLevel(level)
-          .log(
-              "{} (summary; DEBUG names every partition) more={} examples={}",
-              message,
-              window.lines - MAX_LINES,
-              window.examples);
+      logAt(
+          logger,
+          level,
+          "{} (summary; DEBUG names every partition) more={} examples={}",
+          message,
+          window.lines - MAX_LINES,
+          window.examples);
+    }
+  }
+
+  /** Replaces {@code Logger.atLevel}, which an application with SLF4J 1.7 does not have. */
+  static void logAt(Logger logger, Level level, String format, @Nullable Object... values) {
+    switch (level) {
+      case ERROR -> logger.error(format, values);
+      case WARN -> logger.warn(format, values);
+      case INFO -> logger.info(format, values);
+      case DEBUG -> logger.debug(format, values);
+      case TRACE -> logger.trace(format, values);
     }
   }
 }

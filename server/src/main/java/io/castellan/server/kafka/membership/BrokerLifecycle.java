@@ -68,6 +68,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   private @Nullable Membership membership;
   private long sessionId;
   private boolean closed;
+  private volatile boolean abandonsSession;
 
   /** The components that are created when the broker joins the cluster. */
   private record Membership(
@@ -225,6 +226,11 @@ public final class BrokerLifecycle implements AutoCloseable {
     }
   }
 
+  /** Makes {@link #close} leave the session and the registration until the session expires. */
+  public void abandonSessionOnClose() {
+    abandonsSession = true;
+  }
+
   /** Closes the ZooKeeper session, which removes the registration. Waits at most one second. */
   @Override
   public void close() {
@@ -234,7 +240,9 @@ public final class BrokerLifecycle implements AutoCloseable {
           znodes.close();
           controllerClient.close();
         });
-    if (zk.closeAndConfirm()) {
+    if (abandonsSession) {
+      zk.abandon();
+    } else if (zk.closeAndConfirm()) {
       // Clear the stored session credentials only if ZooKeeper confirmed the close. Otherwise the
       // next broker process uses them to close the session, as it does after a kill.
       sessionFile.clear();

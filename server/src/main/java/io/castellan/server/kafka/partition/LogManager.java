@@ -48,6 +48,8 @@ public final class LogManager implements AutoCloseable {
   private final StaleCheckpointEntryTracker deletedLogs = new StaleCheckpointEntryTracker();
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
 
+  private volatile boolean skipsCleanShutdown;
+
   /**
    * Creates a log manager.
    *
@@ -296,6 +298,14 @@ public final class LogManager implements AutoCloseable {
   }
 
   /**
+   * Makes {@link #close} write no checkpoints and no clean shutdown files, so that the next startup
+   * runs log recovery. May be called on any thread.
+   */
+  public void skipCleanShutdown() {
+    skipsCleanShutdown = true;
+  }
+
+  /**
    * Closes all logs, stops the lanes, writes the checkpoints and marks each healthy directory as
    * cleanly shut down.
    */
@@ -305,6 +315,11 @@ public final class LogManager implements AutoCloseable {
     directories.online().forEach(directory -> offsetsByDirectory.put(directory, new ArrayList<>()));
     CountDownLatch pending = new CountDownLatch(storageLanes.size());
     for (StorageLane owner : storageLanes.values()) {
+      if (owner.lane().hasFailed()) {
+        skipCleanShutdown();
+        pending.countDown();
+        continue;
+      }
       owner
           .lane()
           .execute(
@@ -338,7 +353,9 @@ public final class LogManager implements AutoCloseable {
     } finally {
       lanes.close();
     }
-    offsetsByDirectory.forEach(this::checkpointAndMarkClean);
+    if (!skipsCleanShutdown) {
+      offsetsByDirectory.forEach(this::checkpointAndMarkClean);
+    }
   }
 
   /**

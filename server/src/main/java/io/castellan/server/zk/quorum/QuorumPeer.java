@@ -16,7 +16,7 @@ import io.castellan.server.zk.zab.ZabMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -268,16 +268,20 @@ public final class QuorumPeer
   /** Leaves the ensemble. On return, this peer runs no further work on the ensemble lane. */
   @Override
   public void close() {
-    if (!lane.isTerminated()) {
+    if (!lane.isTerminated() && !lane.hasFailed()) {
       // A lane that never started counts as terminated, so the wait below happens only for a
       // running lane.
-      CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+      CountDownLatch stopped = new CountDownLatch(1);
       lane.execute(
           () -> {
             lifecycle.stop();
-            stopped.complete(true);
+            stopped.countDown();
           });
-      stopped.completeOnTimeout(false, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+      try {
+        boolean unused = stopped.await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
     }
     lifecycle.electionDriver().close();
     connections.close();

@@ -1,0 +1,106 @@
+package io.castellan.server;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.ValidatedNewTopic;
+import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.lifecycle.EmbeddedMode;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The test kit's access to a {@link Node} that runs in {@link EmbeddedMode}. It bypasses the
+ * listeners, so it works whatever authentication and ACLs they require. Thread-safe.
+ *
+ * <p>This class is internal. Applications use {@code castellan-testkit} or {@link Node}.
+ */
+public final class EmbeddedServer {
+  private final Node node;
+  private final @Nullable BrokerConfig brokerConfig;
+
+  private EmbeddedServer(Node node, @Nullable BrokerConfig brokerConfig) {
+    this.node = node;
+    this.brokerConfig = brokerConfig;
+  }
+
+  /** Starts a node, as {@link Node#start} does. */
+  public static EmbeddedServer start(ZooCfg zooKeeper, @Nullable BrokerConfig broker)
+      throws Exception {
+    EmbeddedMode.enable();
+    try {
+      return new EmbeddedServer(Node.startEmbedded(zooKeeper, broker), broker);
+    } catch (Exception e) {
+      endGlobalExecutorThread();
+      throw e;
+    }
+  }
+
+  /** Returns the broker's view of the cluster, or null if no broker is running. */
+  public @Nullable ClusterImage clusterImage() {
+    KafkaBroker broker = node.broker();
+    return broker == null ? null : broker.lifecycle().metadataCache().image();
+  }
+
+  /**
+   * Validates a topic as CreateTopics does, and writes it to ZooKeeper for the controller.
+   *
+   * @throws IllegalArgumentException if the topic is invalid or exists
+   */
+  public CompletableFuture<ErrorCode> createTopic(
+      String name, int partitions, int replicationFactor, Map<String, String> config) {
+    KafkaBroker broker = requireNonNull(node.broker(), "The broker is not running");
+    ValidatedNewTopic topic;
+    try {
+      topic =
+          ValidatedNewTopic.validate(
+              new ValidatedNewTopic.Spec(
+                  name, partitions, replicationFactor, Map.of(), new HashMap<>(config)),
+              broker.lifecycle().metadataCache().image(),
+              requireNonNull(brokerConfig));
+    } catch (InvalidAdminRequestException e) {
+      throw new IllegalArgumentException(
+          "Cannot create topic " + name + ": " + e.error().message(), e);
+    }
+    CompletableFuture<ErrorCode> written = new CompletableFuture<>();
+    broker
+        .lifecycle()
+        .zkStores()
+        .topicAdmin()
+        .createTopic(name, topic.replicas(), topic.config(), written::complete);
+    return written;
+  }
+
+  /** Returns the fatal failure that is stopping or has stopped the node, or null. */
+  public @Nullable Throwable failure() {
+    return node.fatalFailure();
+  }
+
+  /** Shuts the node down cleanly. */
+  public void stop() {
+    node.close();
+    endGlobalExecutorThread();
+  }
+
+  /** Stops the node without a clean shutdown; see {@link KafkaBroker#markKilled}. */
+  public void kill() {
+    node.kill();
+    endGlobalExecutorThread();
+  }
+
+  /**
+   * Ends the thread on which Netty reports that an event loop has terminated, which would otherwise
+   * stay for another second. When interrupted, it exits as soon as its queue is empty, and the next
+   * task starts a new one.
+   */
+  private static void endGlobalExecutorThread() {
+    GlobalEventExecutor.INSTANCE.execute(() -> Thread.currentThread().interrupt());
+  }
+}

@@ -1,0 +1,22 @@
+package io.castellan.server.lifecycle;
+
+/**
+ * Whether the server's classes run inside another application's JVM, in the test kit's class
+ * loader. If so, the server leaves JVM-wide state to that application: it registers no MBeans, sets
+ * no system properties, changes no log levels and does not load the JVM's default JAAS
+ * configuration. Thread-safe.
+ */
+public final class EmbeddedMode {
+  private static volatile boolean enabled;
+
+  private EmbeddedMode() {}
+
+  /** Enables the mode for every server that this class loader starts from now on. */
+  public static void enable() {
+    enabled = true;
+  }
+
+  public static boolean isEnabled() {
+    return enabled;
+  }
+}
