@@ -1,0 +1,93 @@
+package io.castellan.testkit;
+
+import com.github.dockerjava.api.command.InspectContainerResponse;
+import java.util.List;
+import java.util.Locale;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.wait.strategy.Wait;
+import org.testcontainers.images.builder.Transferable;
+import org.testcontainers.utility.DockerImageName;
+
+/**
+ * Runs the Castellan image, with Kafka and ZooKeeper, through Testcontainers 1.20 or later.
+ *
+ * <pre>{@code
+ * try (CastellanContainer castellan = new CastellanContainer("castellan:0.1.0")) {
+ *   castellan.start();
+ *   properties.put("bootstrap.servers", castellan.bootstrapServers());
+ * }
+ * }</pre>
+ *
+ * <p>Set broker keys with {@code withEnv}, such as {@code KAFKA_NUM_PARTITIONS}. Other containers
+ * on the same network reach Kafka at {@code ALIAS:9093} and ZooKeeper at {@code ALIAS:2181}, where
+ * {@code ALIAS} is the last name given to {@code withNetworkAliases}.
+ */
+public class CastellanContainer extends GenericContainer<CastellanContainer> {
+  private static final int ZOOKEEPER_PORT = 2181;
+  private static final int HOST_LISTENER_PORT = 9092;
+  private static final int NETWORK_LISTENER_PORT = 9093;
+  private static final String START_SCRIPT = "/tmp/testcontainers_start.sh";
+  private static final String LAST_LINE = "exec /etc/kafka/docker/run";
+
+  /** Creates a container of an image such as {@code castellan:0.1.0}. */
+  public CastellanContainer(String image) {
+    this(DockerImageName.parse(image));
+  }
+
+  /** Creates a container of an image. */
+  @SuppressWarnings("this-escape")
+  public CastellanContainer(DockerImageName image) {
+    super(image);
+    addExposedPorts(HOST_LISTENER_PORT, ZOOKEEPER_PORT);
+    addEnv("ZOOKEEPER_CLIENT_PORT", Integer.toString(ZOOKEEPER_PORT));
+    addEnv("KAFKA_BROKER_ID", "1");
+    addEnv("KAFKA_ZOOKEEPER_CONNECT", "localhost:" + ZOOKEEPER_PORT);
+    addEnv(
+        "KAFKA_LISTENERS",
+        "PLAINTEXT://0.0.0.0:" + HOST_LISTENER_PORT + ",BROKER://0.0.0.0:" + NETWORK_LISTENER_PORT);
+    addEnv("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:PLAINTEXT,BROKER:PLAINTEXT");
+    addEnv("KAFKA_INTER_BROKER_LISTENER_NAME", "BROKER");
+    ClusterSpec.coordinatorDefaults(1)
+        .forEach(
+            (key, value) ->
+                addEnv("KAFKA_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));
+    // The broker advertises the mapped port, which is known only once the container is running. The
+    // command therefore waits until the whole start script has been copied.
+    setCommand(
+        "sh",
+        "-c",
+        "until grep -qs '^%s$' %s; do sleep 0.1; done; exec sh %2$s"
+            .formatted(LAST_LINE, START_SCRIPT));
+    setWaitStrategy(Wait.forLogMessage(".*Castellan is ready.*", 1));
+  }
+
+  /** Returns the value for {@code bootstrap.servers} of a Kafka client in the test's JVM. */
+  public String bootstrapServers() {
+    return getHost() + ":" + getMappedPort(HOST_LISTENER_PORT);
+  }
+
+  /** Returns the connect string for a ZooKeeper client in the test's JVM. */
+  public String zooKeeperConnect() {
+    return getHost() + ":" + getMappedPort(ZOOKEEPER_PORT);
+  }
+
+  @Override
+  protected void containerIsStarting(InspectContainerResponse container) {
+    // Testcontainers generates the first alias itself.
+    List<String> aliases = getNetworkAliases();
+    String networkHost =
+        aliases.size() > 1 ? aliases.get(aliases.size() - 1) : container.getConfig().getHostName();
+    copyFileToContainer(
+        Transferable.of(startScript(bootstrapServers(), networkHost)), START_SCRIPT);
+  }
+
+  static String startScript(String hostAddress, String networkHost) {
+    String listeners =
+        "PLAINTEXT://" + hostAddress + ",BROKER://" + networkHost + ":" + NETWORK_LISTENER_PORT;
+    return "export KAFKA_ADVERTISED_LISTENERS='"
+        + listeners.replace("'", "'\\''")
+        + "'\n"
+        + LAST_LINE
+        + "\n";
+  }
+}

@@ -1,0 +1,99 @@
+package io.castellan.testkit;
+
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ParameterContext;
+import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.platform.commons.support.AnnotationSupport;
+
+/**
+ * The extension behind {@link CastellanTest}. Its state is in the store of the annotated element.
+ */
+final class CastellanTestExtension
+    implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
+  private static final Namespace NAMESPACE = Namespace.create(CastellanTestExtension.class);
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    clusterOf(context);
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    clusterOf(context);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    StoredCluster stored = storedIn(annotatedContext(context));
+    if (stored != null) {
+      stored.cluster().throwIfFailed();
+    }
+  }
+
+  @Override
+  public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+    return parameter.getParameter().getType() == EmbeddedCastellan.class;
+  }
+
+  @Override
+  public EmbeddedCastellan resolveParameter(ParameterContext parameter, ExtensionContext context) {
+    return clusterOf(context);
+  }
+
+  private static EmbeddedCastellan clusterOf(ExtensionContext context) {
+    ExtensionContext owner = annotatedContext(context);
+    StoredCluster stored = storedIn(owner);
+    if (stored == null) {
+      CastellanTest annotation =
+          AnnotationSupport.findAnnotation(owner.getElement(), CastellanTest.class).orElseThrow();
+      EmbeddedCastellan cluster = builderOf(annotation).start();
+      stored = new StoredCluster(cluster, cluster::close);
+      owner.getStore(NAMESPACE).put(owner.getUniqueId(), stored);
+    }
+    return stored.cluster();
+  }
+
+  private static @Nullable StoredCluster storedIn(ExtensionContext owner) {
+    return owner.getStore(NAMESPACE).get(owner.getUniqueId(), StoredCluster.class);
+  }
+
+  /** Returns the context of the innermost method or class that has the annotation. */
+  private static ExtensionContext annotatedContext(ExtensionContext context) {
+    return AnnotationSupport.isAnnotated(context.getElement(), CastellanTest.class)
+        ? context
+        : annotatedContext(context.getParent().orElseThrow());
+  }
+
+  private static EmbeddedCastellan.Builder builderOf(CastellanTest annotation) {
+    EmbeddedCastellan.Builder builder = EmbeddedCastellan.builder().nodes(annotation.nodes());
+    if (annotation.zooKeeperOnly()) {
+      builder.zooKeeperOnly();
+    }
+    for (String topic : annotation.topics()) {
+      builder.topic(topic, annotation.partitions());
+    }
+    forEachEntry("brokerConfig", annotation.brokerConfig(), builder::brokerConfig);
+    forEachEntry("zooKeeperConfig", annotation.zooKeeperConfig(), builder::zooKeeperConfig);
+    return builder;
+  }
+
+  private static void forEachEntry(
+      String element, String[] entries, BiConsumer<String, String> action) {
+    for (int i = 0; i < entries.length; i++) {
+      String[] keyAndValue = entries[i].split("=", 2);
+      if (keyAndValue.length < 2 || keyAndValue[0].isBlank()) {
+        // The entry is not quoted, because it may hold a password.
+        throw new ExtensionConfigurationException(
+            "@CastellanTest: " + element + "[" + i + "] is not in the format key=value");
+      }
+      action.accept(keyAndValue[0].strip(), keyAndValue[1].strip());
+    }
+  }
+}

@@ -1,0 +1,425 @@
+package io.castellan.testkit;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.testkit.internal.ServerHandle;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Kafka and ZooKeeper in the test's JVM, as one node or a cluster, on free loopback ports and in a
+ * temporary directory.
+ *
+ * <pre>{@code
+ * try (EmbeddedCastellan castellan = EmbeddedCastellan.start()) {
+ *   castellan.createTopic("orders", 3);
+ *   properties.put("bootstrap.servers", castellan.bootstrapServers());
+ * }
+ * }</pre>
+ *
+ * <p>A fatal failure, such as a disk error, stops only the failed node. The next call that creates
+ * a topic, starts or stops a node, or closes the cluster throws it as an {@link
+ * IllegalStateException}. So does a wait that takes longer than a minute or is interrupted.
+ *
+ * <p>Thread-safe. Any number of instances may run side by side.
+ */
+public final class EmbeddedCastellan implements AutoCloseable {
+  private static final long TIMEOUT_SECONDS = 60;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final int DEFAULT_REPLICATION_FACTOR = 3;
+
+  /** Another process may take a free port before the node binds it. */
+  private static final int BIND_ATTEMPTS = 3;
+
+  private final TemporaryDirectory directory = new TemporaryDirectory();
+  private final FreePorts ports = new FreePorts();
+  private final List<EmbeddedNode> nodes = new ArrayList<>();
+  private final boolean hasBrokers;
+  private boolean closed;
+
+  private EmbeddedCastellan(boolean hasBrokers) {
+    this.hasBrokers = hasBrokers;
+  }
+
+  /** Starts one node with Kafka and ZooKeeper, and returns when both serve clients. */
+  public static EmbeddedCastellan start() {
+    return builder().start();
+  }
+
+  /** Returns a builder, for a cluster, config overrides or ZooKeeper alone. */
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /**
+   * Returns the value for a Kafka client's {@code bootstrap.servers}: the first listener of every
+   * node, running or not.
+   *
+   * @throws IllegalStateException if the cluster runs only ZooKeeper
+   */
+  public String bootstrapServers() {
+    return join(EmbeddedNode::bootstrapServers);
+  }
+
+  /**
+   * Returns {@code bootstrap.servers} for one of the listeners, by its name in the config override.
+   *
+   * @throws IllegalArgumentException if there is no such listener
+   */
+  public String bootstrapServers(String listener) {
+    return join(node -> node.bootstrapServers(listener));
+  }
+
+  /** Returns the connect string for a ZooKeeper client, with every node, running or not. */
+  public String zooKeeperConnect() {
+    return join(EmbeddedNode::zooKeeperConnect);
+  }
+
+  private String join(Function<EmbeddedNode, String> address) {
+    return nodes.stream().map(address).collect(Collectors.joining(","));
+  }
+
+  /** Returns all nodes, in the order of their ids. */
+  public List<EmbeddedNode> nodes() {
+    return List.copyOf(nodes);
+  }
+
+  /**
+   * Returns a node by its id, which is also its broker id. Ids start at 1.
+   *
+   * @throws IllegalArgumentException if there is no such node
+   */
+  public EmbeddedNode node(int id) {
+    checkNodeId(id, nodes.size());
+    return nodes.get(id - 1);
+  }
+
+  private static void checkNodeId(int id, int nodes) {
+    if (id < 1 || id > nodes) {
+      throw new IllegalArgumentException("There is no node " + id + ". The ids are 1 to " + nodes);
+    }
+  }
+
+  /**
+   * Creates a topic with a replica on every running node, but at most three; see {@link
+   * #createTopic(String, int, int, Map)}.
+   */
+  public synchronized void createTopic(String name, int partitions) {
+    int replicas = Math.min(DEFAULT_REPLICATION_FACTOR, runningIds().size());
+    createTopic(name, partitions, replicas, Map.of());
+  }
+
+  /**
+   * Creates a topic, and returns when every running broker reports a leader for each partition. It
+   * needs no credentials, whatever the listeners and ACLs require.
+   *
+   * @param config the topic's config, such as {@code cleanup.policy}
+   * @throws IllegalArgumentException if the topic exists or Kafka would reject it
+   * @throws IllegalStateException if the cluster has no brokers or no ZooKeeper quorum
+   */
+  public synchronized void createTopic(
+      String name, int partitions, int replicationFactor, Map<String, String> config) {
+    requireNonNull(name, "name");
+    checkOpen();
+    checkHasBrokers();
+    throwIfFailed();
+    Set<Integer> running = runningIds();
+    if (!hasQuorum()) {
+      throw new IllegalStateException(
+          "Cannot create topic %s with %d of %d nodes running. Start a majority of the nodes"
+              .formatted(name, running.size(), nodes.size()));
+    }
+    await(
+        "the brokers to agree on which of them are alive",
+        () -> allRunning(server -> server.liveBrokers().equals(running)));
+    ServerHandle server = requireNonNull(node(running.iterator().next()).startedServer());
+    Future<?> stored = server.createTopic(name, partitions, replicationFactor, config);
+    await("ZooKeeper to store topic " + name, stored::isDone);
+    try {
+      stored.get();
+    } catch (ExecutionException e) {
+      throw new IllegalStateException(
+          "Cannot create topic " + name + ": " + requireNonNull(e.getCause()).getMessage(), e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    await(
+        "the partitions of topic " + name + " to have leaders",
+        () ->
+            allRunning(
+                broker -> {
+                  List<Integer> leaders = broker.leaders(name);
+                  return !leaders.isEmpty() && running.containsAll(leaders);
+                }));
+  }
+
+  /**
+   * Stops all nodes and deletes their data. Does nothing if the cluster is closed.
+   *
+   * @throws IllegalStateException after cleaning up, if a node's failure has not been thrown yet
+   */
+  @Override
+  public synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    try {
+      throwIfFailed();
+    } finally {
+      // The data is deleted, so a clean shutdown would only cost time.
+      nodes.forEach(node -> node.end(false));
+      ports.releaseAll();
+      directory.delete();
+    }
+  }
+
+  private static EmbeddedCastellan start(ClusterSpec spec, Map<String, Integer> topics) {
+    for (int attempt = 1; ; attempt++) {
+      EmbeddedCastellan cluster = new EmbeddedCastellan(!spec.brokerOverrides().isEmpty());
+      try {
+        cluster.startNodes(spec);
+        topics.forEach(cluster::createTopic);
+        return cluster;
+      } catch (RuntimeException | Error e) {
+        try {
+          cluster.close();
+        } catch (RuntimeException closeFailure) {
+          e.addSuppressed(closeFailure);
+        }
+        if (attempt == BIND_ATTEMPTS || !isBindFailure(e)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static boolean isBindFailure(@Nullable Throwable failure) {
+    return failure != null
+        && (failure instanceof BindException || isBindFailure(failure.getCause()));
+  }
+
+  private synchronized void startNodes(ClusterSpec spec) {
+    try {
+      spec.createNodes(directory.path(), ports)
+          .forEach(config -> nodes.add(new EmbeddedNode(this, config)));
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot write to " + directory.path(), e);
+    }
+    // Parse every config before any node starts.
+    List<ServerHandle> servers = nodes.stream().map(EmbeddedNode::newServer).toList();
+    for (int i = 0; i < nodes.size(); i++) {
+      nodes.get(i).launch(servers.get(i));
+    }
+    awaitReady();
+  }
+
+  /** Waits until all running nodes serve clients, unless they are too few for a quorum. */
+  void awaitReady() {
+    if (!hasQuorum()) {
+      return;
+    }
+    Set<Integer> running = runningIds();
+    await("the nodes to start", () -> allRunning(server -> true));
+    if (nodes.size() > 1) {
+      await(
+          "ZooKeeper to elect a leader",
+          () -> running.stream().map(this::node).allMatch(EmbeddedNode::isZooKeeperServing));
+    }
+    if (hasBrokers) {
+      await(
+          "the brokers to find each other",
+          () -> allRunning(server -> server.liveBrokers().containsAll(running)));
+    }
+  }
+
+  private boolean allRunning(Predicate<ServerHandle> condition) {
+    for (EmbeddedNode node : nodes) {
+      ServerHandle server = node.startedServer();
+      if (node.isRunning() && (server == null || !condition.test(server))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private Set<Integer> runningIds() {
+    return nodes.stream()
+        .filter(EmbeddedNode::isRunning)
+        .map(EmbeddedNode::id)
+        .collect(Collectors.toSet());
+  }
+
+  private boolean hasQuorum() {
+    int running = runningIds().size();
+    throwIfFailed();
+    return running > nodes.size() / 2;
+  }
+
+  private void await(String event, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+    while (true) {
+      boolean satisfied = condition.getAsBoolean();
+      throwIfFailed();
+      if (satisfied) {
+        return;
+      }
+      if (Thread.currentThread().isInterrupted()) {
+        throw new IllegalStateException("Interrupted while waiting for " + event);
+      }
+      if (System.nanoTime() - deadline > 0) {
+        throw new IllegalStateException(
+            "Timed out after %d s waiting for %s. See the log output of io.castellan"
+                .formatted(TIMEOUT_SECONDS, event));
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
+
+  /** Throws the failures of the nodes that have not been thrown yet. */
+  synchronized void throwIfFailed() {
+    IllegalStateException first = null;
+    for (EmbeddedNode node : nodes) {
+      IllegalStateException failure = node.takeFailure();
+      if (first == null) {
+        first = failure;
+      } else if (failure != null) {
+        first.addSuppressed(failure);
+      }
+    }
+    if (first != null) {
+      throw first;
+    }
+  }
+
+  void checkOpen() {
+    if (closed) {
+      throw new IllegalStateException("This EmbeddedCastellan is closed");
+    }
+  }
+
+  void checkHasBrokers() {
+    if (!hasBrokers) {
+      throw new IllegalStateException(
+          "This EmbeddedCastellan runs only ZooKeeper. Remove zooKeeperOnly to use Kafka");
+    }
+  }
+
+  /** Describes a server or cluster. It may start any number of them. Not thread-safe. */
+  public static final class Builder {
+    private static final Set<String> MANAGED_BROKER_KEYS =
+        Set.of("broker.id", "node.id", "log.dir", "log.dirs", "zookeeper.connect", "process.roles");
+
+    private final Map<String, String> brokerConfig = new HashMap<>();
+    private final Map<Integer, Map<String, String>> brokerConfigByNode = new HashMap<>();
+    private final Map<String, String> zooKeeperConfig = new HashMap<>();
+    private final Map<String, Integer> topics = new LinkedHashMap<>();
+    private int nodes = 1;
+    private boolean zooKeeperOnly;
+
+    private Builder() {}
+
+    /** Sets the number of nodes; the default is 1. Three nodes survive the loss of one. */
+    public Builder nodes(int count) {
+      if (count < 1) {
+        throw new IllegalArgumentException("nodes must be at least 1, but is " + count);
+      }
+      nodes = count;
+      return this;
+    }
+
+    /** Runs ZooKeeper without Kafka. */
+    public Builder zooKeeperOnly() {
+      zooKeeperOnly = true;
+      return this;
+    }
+
+    /**
+     * Sets a key of server.properties on every broker. In {@code listeners}, port 0 stands for a
+     * free port.
+     *
+     * @throws IllegalArgumentException for a key that the test kit sets itself: the broker's id,
+     *     its log directories, {@code zookeeper.connect} and {@code process.roles}
+     */
+    public Builder brokerConfig(String key, String value) {
+      put(brokerConfig, key, value, MANAGED_BROKER_KEYS.contains(key));
+      return this;
+    }
+
+    /** Like {@link #brokerConfig(String, String)}, for one node. It takes precedence. */
+    public Builder brokerConfig(int nodeId, String key, String value) {
+      Map<String, String> config =
+          brokerConfigByNode.computeIfAbsent(nodeId, id -> new HashMap<>());
+      put(config, key, value, MANAGED_BROKER_KEYS.contains(key));
+      return this;
+    }
+
+    /**
+     * Sets a key of zoo.cfg, or one of ZooKeeper's system properties such as {@code
+     * zookeeper.extendedTypesEnabled} or {@code jute.maxbuffer}, for these servers only.
+     *
+     * @throws IllegalArgumentException for a key that the test kit sets itself: the directories,
+     *     {@code clientPortAddress} and the {@code server.N} lines
+     */
+    public Builder zooKeeperConfig(String key, String value) {
+      // zoo.cfg takes every zookeeper.* property without its prefix.
+      String name = key.replaceFirst("^zookeeper\\.", "");
+      boolean managed =
+          name.matches("dataDir|dataLogDir|clientPortAddress|dynamicConfigFile|server\\.[0-9]+");
+      put(zooKeeperConfig, name, value, managed);
+      return this;
+    }
+
+    private static void put(Map<String, String> config, String key, String value, boolean managed) {
+      if (managed) {
+        throw new IllegalArgumentException(key + " is managed by the test kit. Remove the key");
+      }
+      config.put(key, requireNonNull(value, key));
+    }
+
+    /** Adds a topic to create at the start, as {@link #createTopic(String, int)} does. */
+    public Builder topic(String name, int partitions) {
+      topics.put(requireNonNull(name, "name"), partitions);
+      return this;
+    }
+
+    /**
+     * Starts the nodes, and returns when they serve clients and the topics have leaders. After an
+     * exception, nothing is left running.
+     *
+     * @throws IllegalArgumentException if the config or a topic is invalid
+     * @throws IllegalStateException if a node cannot start
+     */
+    public EmbeddedCastellan start() {
+      if (zooKeeperOnly
+          && !(brokerConfig.isEmpty() && brokerConfigByNode.isEmpty() && topics.isEmpty())) {
+        throw new IllegalArgumentException(
+            "Topics and broker config need a broker. Remove them, or remove zooKeeperOnly");
+      }
+      brokerConfigByNode.keySet().forEach(id -> checkNodeId(id, nodes));
+      List<Map<String, String>> brokers = new ArrayList<>();
+      for (int id = 1; id <= nodes && !zooKeeperOnly; id++) {
+        Map<String, String> overrides = new HashMap<>(brokerConfig);
+        overrides.putAll(brokerConfigByNode.getOrDefault(id, Map.of()));
+        brokers.add(overrides);
+      }
+      return EmbeddedCastellan.start(new ClusterSpec(nodes, zooKeeperConfig, brokers), topics);
+    }
+  }
+}

@@ -1,0 +1,225 @@
+package io.castellan.testkit;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.castellan.testkit.internal.ServerHandle;
+import java.io.IOException;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node of an {@link EmbeddedCastellan}: a ZooKeeper server and, unless the cluster runs only
+ * ZooKeeper, a Kafka broker. A node keeps its ports and its data when it is stopped and started
+ * again. Thread-safe.
+ */
+public final class EmbeddedNode {
+  private static final int PROBE_TIMEOUT_MS = 1_000;
+
+  private final EmbeddedCastellan cluster;
+  private final NodeConfig config;
+
+  /** Written under the cluster's monitor; null while the node is stopped. */
+  private volatile @Nullable Run run;
+
+  /**
+   * The node from one start to the next stop. It starts on its own thread, because a broker waits
+   * for a ZooKeeper quorum, which needs other nodes.
+   *
+   * @param started completes with null, or with the reason why the node did not start
+   */
+  private record Run(
+      ServerHandle server, Thread starter, CompletableFuture<@Nullable Throwable> started) {
+    @Nullable Throwable failure() {
+      Throwable startFailure = started.getNow(null);
+      return startFailure != null ? startFailure : server.failure();
+    }
+  }
+
+  EmbeddedNode(EmbeddedCastellan cluster, NodeConfig config) {
+    this.cluster = cluster;
+    this.config = config;
+  }
+
+  /** Returns the node's id, from 1, which is both its broker id and its ZooKeeper server id. */
+  public int id() {
+    return config.id();
+  }
+
+  /**
+   * Returns the {@code host:port} of this broker's first listener.
+   *
+   * @throws IllegalStateException if the cluster runs only ZooKeeper
+   */
+  public String bootstrapServers() {
+    cluster.checkHasBrokers();
+    return config.listeners().values().iterator().next();
+  }
+
+  String bootstrapServers(String listener) {
+    cluster.checkHasBrokers();
+    String address = config.listeners().get(listener.toUpperCase(Locale.ROOT));
+    if (address == null) {
+      throw new IllegalArgumentException(
+          "There is no listener "
+              + listener
+              + ". The listeners are "
+              + config.listeners().keySet());
+    }
+    return address;
+  }
+
+  /** Returns the {@code host:port} of this node's ZooKeeper server. */
+  public String zooKeeperConnect() {
+    return NodeConfig.HOST + ":" + config.clientPort();
+  }
+
+  /**
+   * Returns the node's directory. ZooKeeper's {@code dataDir} is {@code zookeeper} in it, and the
+   * broker's {@code log.dirs} is {@code kafka}.
+   */
+  public Path directory() {
+    return config.directory();
+  }
+
+  /** Returns false if the node has been stopped or killed, or a fatal failure has stopped it. */
+  public boolean isRunning() {
+    Run current = run;
+    return current != null && current.failure() == null;
+  }
+
+  /**
+   * Shuts the node down as SIGTERM would: the broker hands over its leaderships, closes its
+   * ZooKeeper session and marks its logs as cleanly closed. Does nothing if it is stopped.
+   */
+  public void stop() {
+    synchronized (cluster) {
+      cluster.throwIfFailed();
+      end(true);
+    }
+  }
+
+  /**
+   * Stops the node as {@code kill -9} would: there is no controlled shutdown, the broker's
+   * ZooKeeper session is left to expire, and the next start recovers the logs. Does nothing if it
+   * is stopped.
+   */
+  public void kill() {
+    synchronized (cluster) {
+      cluster.throwIfFailed();
+      end(false);
+    }
+  }
+
+  /**
+   * Starts the node on its previous ports and data, unless it is running. Returns when every
+   * running node serves clients. If too few nodes are running for a ZooKeeper quorum, it does not
+   * wait: the start that restores the quorum waits for them all.
+   *
+   * @throws IllegalStateException if the node cannot start, or the cluster is closed
+   */
+  public void start() {
+    synchronized (cluster) {
+      cluster.checkOpen();
+      cluster.throwIfFailed();
+      if (run == null) {
+        launch(newServer());
+      }
+      cluster.awaitReady();
+    }
+  }
+
+  /** Calls {@link #stop} and then {@link #start}. */
+  public void restart() {
+    synchronized (cluster) {
+      stop();
+      start();
+    }
+  }
+
+  ServerHandle newServer() {
+    return ServerClassLoader.newServer(config);
+  }
+
+  void launch(ServerHandle server) {
+    CompletableFuture<@Nullable Throwable> started = new CompletableFuture<>();
+    Runnable start =
+        () -> {
+          try {
+            server.start();
+            started.complete(null);
+          } catch (Throwable e) {
+            started.complete(e);
+          }
+        };
+    Thread starter = new Thread(start, "castellan-testkit-start-" + id());
+    run = new Run(server, starter, started);
+    starter.start();
+  }
+
+  /** Stops the node, interrupting a start that is still in progress. */
+  void end(boolean cleanly) {
+    Run current = run;
+    if (current == null) {
+      return;
+    }
+    run = null;
+    // An interrupted test must still free its ports and files.
+    boolean interrupted = Thread.interrupted();
+    current.starter().interrupt();
+    current.started().join();
+    interrupted |= Thread.interrupted();
+    if (cleanly) {
+      current.server().stop();
+    } else {
+      current.server().kill();
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns the node's failure, once, after making sure that the node has stopped. */
+  @Nullable IllegalStateException takeFailure() {
+    Run current = run;
+    Throwable cause = current == null ? null : current.failure();
+    if (current == null || cause == null) {
+      return null;
+    }
+    end(false);
+    String problem = current.started().join() != null ? " cannot start: " : " has failed: ";
+    return new IllegalStateException(
+        "Castellan node " + id() + problem + (cause instanceof Error ? cause : cause.getMessage()),
+        cause);
+  }
+
+  /** Returns the server once its start has succeeded, or else null. */
+  @Nullable ServerHandle startedServer() {
+    Run current = run;
+    return current != null && current.started().isDone() && current.failure() == null
+        ? current.server()
+        : null;
+  }
+
+  /** Returns whether the ZooKeeper server is part of a quorum, so that it accepts sessions. */
+  boolean isZooKeeperServing() {
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+      socket.connect(NodeConfig.address(config.clientPort()), PROBE_TIMEOUT_MS);
+      socket.setSoTimeout(PROBE_TIMEOUT_MS);
+      // ZooKeeper allows srvr whatever 4lw.commands.whitelist says.
+      socket.getOutputStream().write("srvr".getBytes(US_ASCII));
+      String response = new String(socket.getInputStream().readAllBytes(), US_ASCII);
+      return response.contains("Mode: leader") || response.contains("Mode: follower");
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "Castellan node " + id();
+  }
+}

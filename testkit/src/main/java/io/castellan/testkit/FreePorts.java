@@ -1,0 +1,48 @@
+package io.castellan.testkit;
+
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * The ports of one cluster. They lie below the operating system's ephemeral range, where no
+ * outgoing connection takes a port while its node is stopped. Not thread-safe.
+ */
+final class FreePorts {
+  private static final int FIRST = 20_000;
+  private static final int END = 32_000;
+  private static final int ATTEMPTS = 1_000;
+
+  /** The ports of all clusters in this JVM, including those of stopped nodes. */
+  private static final Set<Integer> RESERVED = ConcurrentHashMap.newKeySet();
+
+  private final List<Integer> taken = new ArrayList<>();
+
+  /** Reserves a port that nothing listens on. */
+  int take() {
+    IOException lastFailure = null;
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      int port = ThreadLocalRandom.current().nextInt(FIRST, END);
+      try (ServerSocket probe = new ServerSocket()) {
+        if (RESERVED.add(port)) {
+          taken.add(port);
+          probe.bind(NodeConfig.address(port));
+          return port;
+        }
+      } catch (IOException inUse) {
+        lastFailure = inUse;
+      }
+    }
+    throw new IllegalStateException(
+        "Cannot bind a port from " + FIRST + " to " + END + " on " + NodeConfig.HOST, lastFailure);
+  }
+
+  void releaseAll() {
+    taken.forEach(RESERVED::remove);
+    taken.clear();
+  }
+}

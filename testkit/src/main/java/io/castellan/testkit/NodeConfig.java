@@ -1,0 +1,29 @@
+package io.castellan.testkit;
+
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * The complete config of one node, which stays the same across restarts.
+ *
+ * @param zooKeeperProperties the keys that ZooKeeper reads only from system properties
+ * @param broker the broker's config; empty if the node runs only ZooKeeper
+ * @param listeners the {@code host:port} of each Kafka listener by its name, in config order
+ */
+record NodeConfig(
+    int id,
+    Path directory,
+    int clientPort,
+    Map<String, String> zooCfg,
+    Map<String, String> zooKeeperProperties,
+    Map<String, String> broker,
+    Map<String, String> listeners) {
+  static final String HOST = "127.0.0.1";
+
+  // The JVM may prefer ::1 as its loopback address, but the servers listen on HOST.
+  @SuppressWarnings("AddressSelection")
+  static InetSocketAddress address(int port) {
+    return new InetSocketAddress(HOST, port);
+  }
+}

@@ -1,0 +1,109 @@
+package io.castellan.testkit;
+
+import io.castellan.testkit.internal.ServerHandle;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.InvocationTargetException;
+import java.net.URL;
+import java.util.Collections;
+import java.util.Enumeration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads the server and its libraries from a directory inside the test kit's jar, where the
+ * application cannot see them. Of the application's classes, the server sees only SLF4J, so that it
+ * logs through the application's back end. One instance serves all nodes of a JVM, so only the
+ * first start pays for class loading.
+ */
+final class ServerClassLoader extends ClassLoader {
+  static {
+    registerAsParallelCapable();
+  }
+
+  private static final String PACKED_DIRECTORY = "META-INF/castellan/server/";
+  private static final String ENTRY_POINT = "io.castellan.testkit.internal.IsolatedServer";
+  private static final ServerClassLoader INSTANCE = new ServerClassLoader();
+
+  /** Empty in an IDE or an unpackaged build, where the server is on the ordinary class path. */
+  private final String directory;
+
+  private final boolean sharesSlf4j;
+
+  private ServerClassLoader() {
+    // The parent is not asked first. It is set because Log4j finds the application's logger context
+    // by walking up from the caller's class loader.
+    super("castellan", ServerClassLoader.class.getClassLoader());
+    boolean packed = getParent().getResource(PACKED_DIRECTORY + fileOf(ENTRY_POINT)) != null;
+    directory = packed ? PACKED_DIRECTORY : "";
+    sharesSlf4j = getParent().getResource(fileOf("org.slf4j.LoggerFactory")) != null;
+    String version = ServerClassLoader.class.getPackage().getImplementationVersion();
+    definePackage("io.castellan.server.metrics", null, null, null, null, version, null, null);
+  }
+
+  /**
+   * Creates a node that has not started yet.
+   *
+   * @throws IllegalArgumentException if the config is invalid
+   */
+  static ServerHandle newServer(NodeConfig config) {
+    try {
+      return INSTANCE
+          .loadClass(ENTRY_POINT)
+          .asSubclass(ServerHandle.class)
+          .getConstructor(Map.class, Map.class, Map.class)
+          .newInstance(config.zooCfg(), config.zooKeeperProperties(), config.broker());
+    } catch (InvocationTargetException e) {
+      throw e.getCause() instanceof RuntimeException cause
+          ? cause
+          : new IllegalStateException("Cannot load the embedded server", e.getCause());
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("The castellan-testkit jar does not contain the server", e);
+    }
+  }
+
+  @Override
+  protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+    if (name.equals(ServerHandle.class.getName())
+        || (sharesSlf4j && name.startsWith("org.slf4j."))) {
+      return getParent().loadClass(name);
+    }
+    if (name.startsWith("java.")) {
+      return getPlatformClassLoader().loadClass(name);
+    }
+    synchronized (getClassLoadingLock(name)) {
+      Class<?> loaded = findLoadedClass(name);
+      return loaded != null ? loaded : findClass(name);
+    }
+  }
+
+  @Override
+  protected Class<?> findClass(String name) throws ClassNotFoundException {
+    URL file = getResource(fileOf(name));
+    if (file == null || file.getProtocol().equals("jrt")) {
+      return getPlatformClassLoader().loadClass(name);
+    }
+    try (InputStream in = file.openStream()) {
+      byte[] bytes = in.readAllBytes();
+      return defineClass(name, bytes, 0, bytes.length);
+    } catch (IOException e) {
+      throw new ClassNotFoundException(name, e);
+    }
+  }
+
+  @Override
+  public @Nullable URL getResource(String name) {
+    return getParent().getResource(directory + name);
+  }
+
+  @Override
+  public Enumeration<URL> getResources(String name) {
+    URL found = getResource(name);
+    return Collections.enumeration(found == null ? List.of() : List.of(found));
+  }
+
+  private static String fileOf(String className) {
+    return className.replace('.', '/') + ".class";
+  }
+}
