@@ -484,7 +484,7 @@ find_zoo_cfg() {
 need_zoo_cfg() {
   local sample
   if [ ! -r "$ZOOCFG" ]; then
-    say "$ZOOCFG is missing or not readable. Specify a zoo.cfg on the command line, or set ZOOCFGDIR to its directory"
+    say "$ZOOCFG is missing or not readable. Specify a zoo.cfg on the command line, or set ZOOCFGDIR to its directory. For a new server, copy $CASTELLAN_HOME/conf/zoo_sample.cfg"
     exit 2
   fi
   for sample in "$CASTELLAN_HOME"/config/{zoo.cfg,zookeeper.properties}; do

@@ -36,7 +36,7 @@ esac
 
 find_zoo_cfg "${2:-}"
 case $verb in
-  start | stop | restart | print-cmd) [ -n "${ZOO_LOG_DIR:-}" ] || ZOO_LOG_DIR=$(default_log_dir) || exit 1 ;;
+  start | restart | print-cmd) [ -n "${ZOO_LOG_DIR:-}" ] || ZOO_LOG_DIR=$(default_log_dir) || exit 1 ;;
 esac
 log_name=zookeeper-${USER:-$(id -un)}-server-${HOSTNAME:-localhost}
 case $verb in
@@ -149,7 +149,7 @@ stop() {
   pid=$(server_pid "$ZOOPIDFILE")
   if [ -n "$pid" ]; then
     kill "$pid"
-    wait_until_gone "$pid" 30 || { echo "process $pid is still running 30 s after SIGTERM. Check its log in $ZOO_LOG_DIR"; exit 1; }
+    wait_until_gone "$pid" 30 || { echo "process $pid is still running 30 s after SIGTERM. Check its log in ${ZOO_LOG_DIR:-$(default_log_dir)}"; exit 1; }
   fi
   rm -f "$ZOOPIDFILE"
   echo STOPPED
