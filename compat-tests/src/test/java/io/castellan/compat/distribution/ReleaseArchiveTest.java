@@ -74,12 +74,30 @@ class ReleaseArchiveTest {
     }
   }
 
+  /** The script recognizes this state by the server's log lines, so it needs a real server. */
+  @Test
+  void startOfFirstEnsembleMemberReturnsWithoutQuorum() throws Exception {
+    assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
+    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+      String zooKeeper = configureEnsemble(archive);
+      String file = brokerFile(archive, 0, PortAllocator.free(), zooKeeper);
+
+      archive.run("castellan", "start", "--zoo-cfg", "conf/zoo1.cfg", "--server-properties", file);
+
+      String err = archive.lastStandardError();
+      assertTrue(err.contains("waiting for a ZooKeeper quorum"), err);
+    }
+  }
+
   /** Three ZooKeeper servers and three brokers, with Apache's tools downloaded on first use. */
   @Test
   void classicTutorialSurvivesKilledBroker() throws Exception {
     assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
     try (UnpackedArchive archive = new UnpackedArchive(directory)) {
-      String zooKeeper = startEnsemble(archive);
+      String zooKeeper = configureEnsemble(archive);
+      for (int id = 1; id <= 3; id++) {
+        archive.run("zkServer.sh", "start", "zoo" + id + ".cfg");
+      }
       List<String> files = new ArrayList<>();
       List<String> brokers = new ArrayList<>();
       for (int id = 0; id < 3; id++) {
@@ -108,8 +126,8 @@ class ReleaseArchiveTest {
     }
   }
 
-  /** Starts three servers from copies of zoo_sample.cfg and returns their connect string. */
-  private String startEnsemble(UnpackedArchive archive) throws Exception {
+  /** Copies zoo_sample.cfg to zoo1.cfg, zoo2.cfg and zoo3.cfg, and returns the connect string. */
+  private String configureEnsemble(UnpackedArchive archive) throws IOException {
     List<String> servers = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
       servers.add(
@@ -123,7 +141,6 @@ class ReleaseArchiveTest {
       List<String> lines = new ArrayList<>(servers);
       lines.addAll(List.of("dataDir=" + data, "clientPort=" + port, "clientPortAddress=127.0.0.1"));
       copy(archive, "conf/zoo_sample.cfg", "conf/zoo" + id + ".cfg", lines);
-      archive.run("zkServer.sh", "start", "zoo" + id + ".cfg");
       addresses.add("127.0.0.1:" + port);
     }
     return String.join(",", addresses);

@@ -56,6 +56,10 @@ final class UnpackedArchive implements AutoCloseable {
     return execute(home, input, command);
   }
 
+  String lastStandardError() throws IOException {
+    return Files.readString(scratch.resolve("command.err"));
+  }
+
   static List<Path> list(Path directory, String glob) throws IOException {
     List<Path> files = new ArrayList<>();
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
