@@ -1,6 +1,7 @@
 package io.castellan.server;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.metrics.CastellanVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,19 +46,27 @@ public final class Castellan {
   private Castellan() {}
 
   /**
-   * Runs {@code run [--zoo-cfg FILE] [--server-properties FILE] [--override key=value]…} until the
-   * process receives a shutdown signal.
+   * Runs {@code run [--zoo-cfg FILE] [--server-properties FILE] [--from-env] [--override
+   * key=value]…} until the process receives a shutdown signal. {@code check} with the same options
+   * only validates the config.
    */
   public static void main(String[] arguments) {
     List<String> args = List.of(arguments);
     try {
-      if (args.isEmpty() || !args.get(0).equals("run")) {
+      if (args.isEmpty() || !List.of("run", "check").contains(args.get(0))) {
         throw new ConfigException(
             "castellan: "
                 + (args.isEmpty() ? "no command given" : "unknown command " + args.get(0))
-                + ". The only command is run");
+                + ". The commands are run and check");
       }
-      run(CommandLine.parse(args.subList(1, args.size())));
+      CommandLine commandLine = CommandLine.parse(args.subList(1, args.size()));
+      if (args.get(0).equals("run")) {
+        run(commandLine);
+      } else {
+        for (String line : CheckCommand.run(commandLine, System.getenv(), systemProperties())) {
+          System.out.println(LogMessageEscaper.escape(line));
+        }
+      }
     } catch (ConfigException e) {
       System.err.println(e.getMessage());
       System.exit(EXIT_CONFIG);
@@ -100,12 +109,25 @@ public final class Castellan {
 
   private static void run(CommandLine commandLine) throws Exception {
     long startNanos = System.nanoTime();
-    ServerConfig config = ServerConfig.load(commandLine, System.getenv(), systemProperties());
+    EnvironmentLoader fromEnv =
+        commandLine.fromEnv()
+            ? EnvironmentLoader.load(commandLine, System.getenv(), systemProperties())
+            : null;
+    ServerConfig config =
+        fromEnv == null
+            ? ServerConfig.load(commandLine, System.getenv(), systemProperties())
+            : fromEnv.config();
 
     Logger log = LoggerFactory.getLogger(Castellan.class);
     log.info("Starting Castellan version={} java={}", CastellanVersion.TEXT, Runtime.version());
     for (String line : config.warnings()) {
       log.warn("{}", line);
+    }
+    for (String line : OpenListenerWarnings.of(config.zooKeeper(), config.broker())) {
+      log.warn("{}", line);
+    }
+    if (fromEnv != null) {
+      fromEnv.prepareStart(log);
     }
     CompletableFuture<Optional<Node>> started = new CompletableFuture<>();
     AtomicBoolean interrupted = new AtomicBoolean();
@@ -140,7 +162,9 @@ public final class Castellan {
     }
     Path ready = readyFile();
     if (ready != null) {
-      Files.writeString(ready, Long.toString(ProcessHandle.current().pid()));
+      Files.writeString(
+          ready,
+          ReadyFile.contents(ProcessHandle.current().pid(), config.zooKeeper(), config.broker()));
     }
     for (String line : node.startupSummary()) {
       log.info("{}", line);

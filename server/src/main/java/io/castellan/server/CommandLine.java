@@ -7,25 +7,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The arguments of the {@code run} command.
+ * The arguments of the {@code run} and {@code check} commands.
  *
  * @param zooCfg the ZooKeeper config file, or null to run without ZooKeeper
  * @param serverProperties the broker config file, or null to run without a broker
+ * @param fromEnv whether the config comes from environment variables instead of files
  * @param overrides {@code key=value} pairs that override server.properties
  */
-record CommandLine(@Nullable Path zooCfg, @Nullable Path serverProperties, List<String> overrides) {
+record CommandLine(
+    @Nullable Path zooCfg,
+    @Nullable Path serverProperties,
+    boolean fromEnv,
+    List<String> overrides) {
 
   /**
-   * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--override key=value]…}.
+   * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--from-env] [--override
+   * key=value]…}.
    *
    * @throws ConfigException naming the invalid argument
    */
   static CommandLine parse(List<String> arguments) {
     Path zooCfg = null;
     Path serverProperties = null;
+    boolean fromEnv = false;
     List<String> overrides = new ArrayList<>();
     for (int i = 0; i < arguments.size(); i++) {
       String option = arguments.get(i);
+      if (option.equals("--from-env")) {
+        fromEnv = true;
+        continue;
+      }
       int equals = option.startsWith("--") ? option.indexOf('=') : -1;
       String name = equals < 0 ? option : option.substring(0, equals);
       String value = equals < 0 ? "" : option.substring(equals + 1);
@@ -45,6 +56,14 @@ record CommandLine(@Nullable Path zooCfg, @Nullable Path serverProperties, List<
         default -> throw new ConfigException(name + ": unknown argument");
       }
     }
+    if (fromEnv) {
+      if (zooCfg != null || serverProperties != null) {
+        throw new ConfigException(
+            "--from-env cannot be used with --zoo-cfg or --server-properties. Use either variables"
+                + " or files");
+      }
+      return new CommandLine(null, null, true, List.copyOf(overrides));
+    }
     if (zooCfg == null && serverProperties == null) {
       throw new ConfigException(
           "No config file given. Pass --zoo-cfg FILE, --server-properties FILE, or both");
@@ -55,7 +74,7 @@ record CommandLine(@Nullable Path zooCfg, @Nullable Path serverProperties, List<
               + overrides.get(0)
               + " cannot be applied without a broker config. Add --server-properties FILE");
     }
-    return new CommandLine(zooCfg, serverProperties, List.copyOf(overrides));
+    return new CommandLine(zooCfg, serverProperties, false, List.copyOf(overrides));
   }
 
   private static boolean isOption(String name) {

@@ -1,0 +1,130 @@
+package io.castellan.server;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.ListenerSecurity;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.TlsSettings;
+import io.castellan.server.config.ZooAdmin;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.ZooEnsemble;
+import io.castellan.server.config.ZooQuorumSasl;
+import io.castellan.server.config.ZooTls;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the listeners that other machines can use without authenticating. */
+final class OpenListenerWarnings {
+  private final List<String> warnings = new ArrayList<>();
+
+  private OpenListenerWarnings() {}
+
+  /** Returns one log line per such listener. */
+  static List<String> of(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
+    OpenListenerWarnings open = new OpenListenerWarnings();
+    if (zooKeeper != null) {
+      open.addClientPorts(zooKeeper);
+      open.addAdminServer(zooKeeper.admin());
+      open.addQuorumPorts(zooKeeper);
+    }
+    if (broker != null) {
+      open.addBroker(broker);
+    }
+    return open.warnings;
+  }
+
+  private void addClientPorts(ZooCfg config) {
+    if (config.auth().required().enabled() && !acceptsAnyPassword(config)) {
+      return;
+    }
+    String remedy = "Require SASL with sessionRequireClientSASLAuth, or ";
+    if (config.listener().port() >= 0) {
+      add(
+          "The ZooKeeper client port",
+          config.listener().host(),
+          config.listener().port(),
+          remedy + "set clientPortAddress=127.0.0.1");
+    }
+    ZooTls tls = config.tls();
+    if (tls.port() >= 0 && !needsCertificate(tls.clients())) {
+      add(
+          "The ZooKeeper TLS client port",
+          tls.host(),
+          tls.port(),
+          remedy + "set ssl.clientAuth=need");
+    }
+  }
+
+  /** Any client can obtain an identity in these schemes, so requiring one keeps nobody out. */
+  private static boolean acceptsAnyPassword(ZooCfg config) {
+    List<String> schemes = config.auth().required().schemes();
+    return schemes.contains("digest") || schemes.contains("ip");
+  }
+
+  private void addAdminServer(ZooAdmin admin) {
+    ZooAdmin.Https https = admin.https();
+    if (admin.enabled() && !(https != null && https.only() && needsCertificate(https.tls()))) {
+      add(
+          "The ZooKeeper AdminServer",
+          admin.host(),
+          admin.port(),
+          "Set admin.forceHttps and admin.needClientAuth, or admin.serverAddress=127.0.0.1");
+    }
+  }
+
+  private void addQuorumPorts(ZooCfg config) {
+    ZooEnsemble ensemble = config.ensemble();
+    ZooQuorumSasl sasl = config.auth().betweenServers();
+    ZooTls.Quorum tls = config.tls().quorum();
+    if (ensemble == null
+        || (sasl != null && sasl.requires())
+        || (tls.speaksTls() && !tls.acceptsPlain() && needsCertificate(tls.tls()))) {
+      return;
+    }
+    for (ServerLine.Address address : ensemble.own().addresses()) {
+      add(
+          "The ZooKeeper quorum port, with election port " + address.electionPort() + ",",
+          ensemble.listenOnAllInterfaces() ? "" : address.host(),
+          address.quorumPort(),
+          "Set sslQuorum or quorum.auth.serverRequireSasl, or restrict the network");
+    }
+  }
+
+  private void addBroker(BrokerConfig config) {
+    for (Endpoint listener : config.listeners().listeners()) {
+      ListenerSecurity security = config.listeners().security(listener.name());
+      if (security.sasl() == null && !needsCertificate(security.tls())) {
+        add(
+            "The Kafka listener " + listener.name(),
+            listener.host(),
+            listener.port(),
+            "Use SASL or ssl.client.auth=required, or bind it to 127.0.0.1");
+      }
+    }
+  }
+
+  private static boolean needsCertificate(@Nullable TlsSettings tls) {
+    return tls != null && tls.clientCertificates() == TlsSettings.ClientCertificates.NEEDED;
+  }
+
+  private void add(String listener, String host, int port, String remedy) {
+    if (!isLoopback(host)) {
+      warnings.add(
+          listener
+              + " is open to the network without authentication. "
+              + remedy
+              + " address="
+              + new HostPort(host.isEmpty() ? "0.0.0.0" : host, port));
+    }
+  }
+
+  /** Judges by the text, because a DNS lookup could delay startup. */
+  private static boolean isLoopback(String host) {
+    return host.equalsIgnoreCase("localhost")
+        || host.startsWith("127.")
+        || host.equals("::1")
+        || host.equals("0:0:0:0:0:0:0:1");
+  }
+}
