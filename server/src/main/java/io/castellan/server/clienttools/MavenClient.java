@@ -10,6 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.apache.maven.settings.building.DefaultSettingsBuilderFactory;
+import org.apache.maven.settings.building.DefaultSettingsBuildingRequest;
+import org.apache.maven.settings.building.SettingsBuilder;
 import org.apache.maven.settings.building.SettingsBuildingException;
 import org.apache.maven.settings.building.SettingsProblem;
 import org.eclipse.aether.DefaultRepositorySystemSession;
@@ -39,10 +42,12 @@ final class MavenClient implements AutoCloseable {
 
   private final Context context;
   private final List<RemoteRepository> repositories;
+  private final boolean offline;
 
-  private MavenClient(Context context, List<RemoteRepository> repositories) {
+  private MavenClient(Context context, List<RemoteRepository> repositories, boolean offline) {
     this.context = context;
     this.repositories = repositories;
+    this.offline = offline;
   }
 
   /**
@@ -69,7 +74,22 @@ final class MavenClient implements AutoCloseable {
               ? EnvironmentProxy.apply(repository, environment)
               : repository);
     }
-    return new MavenClient(context, repositories);
+    return new MavenClient(context, repositories, isOffline(context));
+  }
+
+  /** MIMA neither applies nor exposes the offline setting, so the files are read again. */
+  private static boolean isOffline(Context context) throws ClientToolsException {
+    DefaultSettingsBuildingRequest request = new DefaultSettingsBuildingRequest();
+    request.setUserSettingsFile(context.mavenUserHome().settingsXml().toFile());
+    if (context.mavenSystemHome() != null) {
+      request.setGlobalSettingsFile(context.mavenSystemHome().settingsXml().toFile());
+    }
+    try {
+      SettingsBuilder builder = new DefaultSettingsBuilderFactory().newInstance();
+      return builder.build(request).getEffectiveSettings().isOffline();
+    } catch (SettingsBuildingException e) {
+      throw invalidSettings(e);
+    }
   }
 
   /** Returns the path that the jar has in the user's local repository, if it is there. */
@@ -87,7 +107,7 @@ final class MavenClient implements AutoCloseable {
   Path download(String coordinates, Path directory) throws ClientToolsException {
     // The caller checks the pinned SHA-256, which makes the repository's SHA-1 redundant.
     DefaultRepositorySystemSession session = session(RepositoryPolicy.CHECKSUM_POLICY_IGNORE);
-    if (session.isOffline()) {
+    if (offline) {
       throw ClientToolsException.failure(
           "cannot download %s: the Maven settings (%s) select offline mode, and %s is missing or differs from the pinned jar. Remove <offline> from the settings, or run castellan tools install --dir DIR on another machine and set CASTELLAN_TOOLS_DIR to a copy of DIR"
               .formatted(coordinates, settingsFile(), localRepositoryPath(coordinates)));
@@ -146,7 +166,7 @@ final class MavenClient implements AutoCloseable {
   private DefaultRepositorySystemSession session(String checksumPolicy) {
     DefaultRepositorySystemSession session =
         new DefaultRepositorySystemSession(context.repositorySystemSession());
-    session.setChecksumPolicy(checksumPolicy);
+    session.setChecksumPolicy(checksumPolicy).setOffline(offline);
     // The second property makes -Dhttps.proxyHost and -Djavax.net.ssl.* in MAVEN_OPTS apply.
     Map.of(
             "aether.connector.requestTimeout",
