@@ -1,0 +1,110 @@
+package io.castellan.compat.tools;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.castellan.compat.harness.BinScriptsFixture;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.ZkAndBrokerProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the launchers with Apache's pinned jars, which they fetch with the build's settings. */
+class ApacheToolLaunchersTest {
+  private static final Pattern BROKEN_CLASS_PATH =
+      Pattern.compile("SLF4J|log4j:|StatusLogger|NoClassDefFound|ClassNotFound|NoSuchMethod");
+
+  @TempDir static Path dir;
+  private static BinScriptsFixture scripts;
+
+  @BeforeAll
+  static void install() throws IOException {
+    scripts = LauncherProcess.install(dir.resolve("castellan"));
+  }
+
+  @Test
+  void zooKeeperShellsReadTheBrokerRegistration() throws Exception {
+    try (ZkAndBrokerProcesses servers = startServers("shells")) {
+      CliToolResult zkCli = run("", "zkCli.sh -server " + servers.connect() + " get /missing");
+      assertEquals(1, zkCli.exitCode());
+      assertTrue(zkCli.err().contains("Node does not exist: /missing"), zkCli.err());
+
+      CliToolResult shell = run("ls /brokers\n", "zookeeper-shell.sh " + servers.connect());
+      assertTrue(shell.lines().contains("[ids, seqid, topics]"), shell.out());
+      assertEquals("", shell.err());
+    }
+  }
+
+  @Test
+  void oldAndNewCommandLinesProduceAndConsume() throws Exception {
+    assumeTrue(CompatibilityMatrix.isFull(), "Downloads four Kafka releases");
+    try (ZkAndBrokerProcesses servers = startServers("tutorial")) {
+      String zooKeeper = " --topic t --zookeeper " + servers.connect();
+      String broker = " --topic t --bootstrap-server " + servers.bootstrap();
+      String consume = "kafka-console-consumer.sh --from-beginning --max-messages 2";
+      run("", "kafka-topics.sh --create --partitions 1 --replication-factor 1" + zooKeeper);
+      run("old\n", "kafka-console-producer.sh --topic t --broker-list " + servers.bootstrap());
+      run("new\n", "kafka-console-producer.sh" + broker);
+
+      assertEquals(List.of("old", "new"), run("", consume + zooKeeper).lines());
+      assertEquals(List.of("old", "new"), run("", consume + broker).lines());
+    }
+  }
+
+  /** Also checks that the help of a release lists the options that select that release. */
+  @TestFactory
+  Stream<DynamicTest> everyRowOfTheToolTablePrintsItsHelp() throws IOException {
+    assumeTrue(CompatibilityMatrix.isFull(), "Downloads every release");
+    return Files.readAllLines(CastellanProcessLauncher.home().resolve("bin/tools/tools.txt"))
+        .stream()
+        .filter(row -> !row.matches("#.*|.* renamed|(kafka-run-class|zkCli|zookeeper-shell).*"))
+        .map(row -> List.of(row.split(" +")))
+        .map(row -> DynamicTest.dynamicTest(row.get(0) + " " + row.get(1), () -> checkHelp(row)));
+  }
+
+  private static void checkHelp(List<String> row) throws Exception {
+    List<String> options = row.stream().skip(4).filter(word -> word.startsWith("--")).toList();
+    // The tools of Kafka 1.1 have no --help, but print their help for an invalid command line.
+    String selector = options.isEmpty() ? "" : " " + options.get(0) + " x";
+    CliToolResult result = run("", row.get(0) + selector + " --help");
+
+    String help = result.out() + result.err();
+    assertTrue(Pattern.compile("(?i)usage|Option +Description").matcher(help).find(), help);
+    options.forEach(option -> assertTrue(help.contains(option), option + " in " + help));
+  }
+
+  private static ZkAndBrokerProcesses startServers(String name) throws IOException {
+    return ZkAndBrokerProcesses.castellan(Files.createDirectory(dir.resolve(name)), List.of());
+  }
+
+  private static CliToolResult run(String input, String commandLine) throws Exception {
+    Map<String, String> environment = new HashMap<>();
+    environment.put("KAFKA_JVM_PERFORMANCE_OPTS", "-XX:TieredStopAtLevel=1");
+    String settings = System.getProperty("castellan.maven.settings", "");
+    if (Files.isRegularFile(Path.of(settings))) {
+      environment.put("CASTELLAN_MAVEN_SETTINGS", settings);
+    }
+    String[] words = commandLine.split(" ", 2);
+    List<String> command = scripts.command(words[0], words[1].split(" "));
+    try (LauncherProcess launcher = LauncherProcess.start(dir, environment, input, command)) {
+      CliToolResult result = launcher.awaitExit();
+      assertFalse(BROKEN_CLASS_PATH.matcher(result.out() + result.err()).find(), result::toString);
+      return result;
+    }
+  }
+}
