@@ -96,7 +96,7 @@ find_release() {
 # run_installer ARGUMENT...: runs ClientToolsMain, which must neither consume the tool's input nor write to its output.
 run_installer() {
   local options=() maven_options maven pid status
-  ensure_built >&2 </dev/null
+  find_build >&2 </dev/null
   if [ ! -d "$castellan_resolver_lib" ]; then
     say "cannot download the tools because $castellan_resolver_lib is missing. Run bin/castellan build, or reinstall Castellan"
     exit 1
@@ -203,7 +203,7 @@ run_kafka_tool() {
 }
 
 need_log_dir() {
-  LOG_DIR=${LOG_DIR:-$CASTELLAN_HOME/logs}
+  LOG_DIR=${LOG_DIR:-$(default_log_dir)}
   if ! mkdir -p "$LOG_DIR" 2>/dev/null || [ ! -w "$LOG_DIR" ]; then
     say "cannot write to the log directory $LOG_DIR. Set LOG_DIR to a writable directory"
     exit 1
