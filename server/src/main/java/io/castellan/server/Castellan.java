@@ -123,7 +123,7 @@ public final class Castellan {
     for (String line : config.warnings()) {
       log.warn("{}", line);
     }
-    for (String line : OpenListenerWarnings.of(config.zooKeeper(), config.broker())) {
+    for (String line : OpenListenerWarnings.of(config)) {
       log.warn("{}", line);
     }
     if (fromEnv != null) {
@@ -142,7 +142,7 @@ public final class Castellan {
             new Thread(() -> shutDown(log, interrupt, started), "castellan-shutdown-hook"));
     Node node;
     try {
-      node = Node.start(config.zooKeeper(), config.broker());
+      node = Node.startHaltingOnFailure(config);
       started.complete(Optional.of(node));
     } catch (Exception e) {
       if (interrupted.get()) {

@@ -29,9 +29,9 @@ final class CheckCommand {
     } else {
       config = ServerConfig.load(commandLine, environment, systemProperties);
       warnings.addAll(config.warnings());
-      warnings.addAll(ConfigChecker.check(config.zooKeeper(), config.broker()));
+      warnings.addAll(ConfigChecker.check(config));
     }
-    warnings.addAll(OpenListenerWarnings.of(config.zooKeeper(), config.broker()));
+    warnings.addAll(OpenListenerWarnings.of(config));
     warnings.forEach(warning -> lines.add("Warning: " + warning));
     lines.add(
         "The configuration is valid"

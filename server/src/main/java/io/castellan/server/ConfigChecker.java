@@ -13,6 +13,7 @@ import io.castellan.server.config.ZooAdmin;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooQuorumSasl;
 import io.castellan.server.config.ZooTls;
+import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,13 @@ final class ConfigChecker {
    *
    * @throws ConfigException for the first problem that would
    */
-  static List<String> check(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
+  static List<String> check(ServerConfig config) {
+    ZooCfg zooKeeper = config.zooKeeper();
+    BrokerConfig broker = config.broker();
+    KraftConfig kraft = config.kraft();
+    if (kraft != null) {
+      checkKraft(kraft);
+    }
     List<String> warnings = new ArrayList<>();
     if (zooKeeper != null) {
       checkZooKeeper(zooKeeper);
@@ -46,6 +53,11 @@ final class ConfigChecker {
       checkBroker(broker, warnings);
     }
     return warnings;
+  }
+
+  private static void checkKraft(KraftConfig config) {
+    requireDirectory("metadata.log.dir or log.dirs", config.node().metadataDir(), true);
+    checkListeners(config.node().listeners().asListenerSettings(), !config.isOnlyController());
   }
 
   private static void checkZooKeeper(ZooCfg config) {
@@ -98,7 +110,7 @@ final class ConfigChecker {
     open(config.zooKeeper().tls());
     readJaas(System.getProperty(JAAS_FILE_PROPERTY), "Client");
     try {
-      checkListeners(config.listeners());
+      checkListeners(config.listeners(), true);
     } catch (ConfigException e) {
       if (!config.settings().isSet("password.encoder.secret")) {
         throw e;
@@ -115,7 +127,7 @@ final class ConfigChecker {
     }
   }
 
-  private static void checkListeners(ListenerSettings listeners) {
+  private static void checkListeners(ListenerSettings listeners, boolean connectsToPeers) {
     listeners
         .security()
         .forEach(
@@ -124,7 +136,9 @@ final class ConfigChecker {
               ListenerSecurity.Sasl sasl = security.sasl();
               if (sasl != null) {
                 boolean logsIn =
-                    name.equals(listeners.interBroker()) || name.equals(listeners.control());
+                    connectsToPeers
+                        && (name.equals(listeners.interBroker())
+                            || name.equals(listeners.control()));
                 checkSasl(name.toLowerCase(Locale.ROOT), sasl, logsIn);
               }
             });

@@ -36,7 +36,7 @@ public final class EmbeddedServer {
       throws Exception {
     EmbeddedMode.enable();
     try {
-      return new EmbeddedServer(Node.startEmbedded(zooKeeper, broker), broker);
+      return new EmbeddedServer(Node.start(zooKeeper, broker), broker);
     } catch (Exception e) {
       endGlobalExecutorThread();
       throw e;

@@ -5,7 +5,7 @@ import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.BrokerProperties;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KeyReport;
 import io.castellan.server.config.ZooCfg;
@@ -43,7 +43,7 @@ final class EnvironmentLoader {
     this.variables = EnvironmentConfig.read(environment, overrides, systemProperties, root);
     variables.setup().installJaas();
     try {
-      this.config = validate();
+      this.config = validate(environment);
     } catch (ConfigException e) {
       throw new ConfigException(variables.withVariableNames(String.valueOf(e.getMessage())));
     }
@@ -63,23 +63,23 @@ final class EnvironmentLoader {
     }
   }
 
-  private ServerConfig validate() {
+  private ServerConfig validate(Map<String, String> environment) {
     List<String> warnings = new ArrayList<>(variables.warnings());
     SourcedProperties zooKeeperKeys = variables.zooKeeper();
     SourcedProperties brokerKeys = variables.broker();
     ZooCfg zooKeeper = null;
-    BrokerConfig broker = null;
     if (zooKeeperKeys != null) {
       zooKeeper =
           ZooCfg.of(zooKeeperKeys.values(), variables.setup().systemProperties(), variables.myId());
       addWarnings(warnings, zooKeeper.report());
     }
+    ServerConfig servers = new ServerConfig(zooKeeper, null, null, List.of());
     if (brokerKeys != null) {
-      broker = BrokerConfig.of(brokerKeys.values());
-      addWarnings(warnings, broker.report());
+      servers = servers.withKafka(BrokerProperties.of(brokerKeys.values()), environment);
+      addWarnings(warnings, servers.kafkaReport());
     }
-    warnings.addAll(ConfigChecker.check(zooKeeper, broker));
-    return new ServerConfig(zooKeeper, broker, List.copyOf(warnings));
+    warnings.addAll(ConfigChecker.check(servers));
+    return servers.withWarnings(warnings);
   }
 
   private void addWarnings(List<String> warnings, KeyReport report) {

@@ -5,9 +5,11 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.membership.MisparsedZkChrootDetector;
+import io.castellan.server.kraft.MetadataQuorum;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
@@ -63,6 +65,7 @@ public final class Node implements AutoCloseable {
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final StartupSummary summary = new StartupSummary();
   private @Nullable ZooKeeperServer zooKeeperServer;
+  private @Nullable MetadataQuorum metadataQuorum;
   private @Nullable BrokerSupervisor brokerSupervisor;
 
   private @Nullable KafkaBroker unsupervisedBroker;
@@ -91,28 +94,35 @@ public final class Node implements AutoCloseable {
    */
   public static Node start(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
       throws Exception {
-    return startHaltingOnFailure(zooKeeper, broker);
+    return new Node(false).startOrClose(zooKeeper, broker, null);
   }
 
-  static Node startEmbedded(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
-      throws Exception {
-    return new Node(false).startOrClose(zooKeeper, broker);
+  /**
+   * Starts a node with a KRaft-style config, and returns when it has joined its cluster and is
+   * ready to serve. That requires a majority of the controllers, so start each from a thread of its
+   * own.
+   *
+   * @throws StartException if the environment prevents a component from starting
+   * @throws Exception if the controllers reject the node, or startup fails for any other reason
+   */
+  public static Node start(KraftConfig config) throws Exception {
+    return new Node(false).startOrClose(null, config.broker(), config);
   }
 
   /**
    * Like {@link #start}, for a node that has the process to itself: a fatal failure halts the
    * process with exit code 1.
    */
-  static Node startHaltingOnFailure(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
-      throws Exception {
-    return new Node(true).startOrClose(zooKeeper, broker);
+  static Node startHaltingOnFailure(ServerConfig config) throws Exception {
+    return new Node(true).startOrClose(config.zooKeeper(), config.broker(), config.kraft());
   }
 
-  private Node startOrClose(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
+  private Node startOrClose(
+      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker, @Nullable KraftConfig kraft)
       throws Exception {
     Exception startFailure = null;
     try {
-      startComponents(zooKeeper, broker);
+      startComponents(zooKeeper, broker, kraft);
     } catch (IOException | StorageException | BrokerClusterJoinException e) {
       startFailure = new StartException(e);
     } catch (Exception e) {
@@ -133,13 +143,18 @@ public final class Node implements AutoCloseable {
   }
 
   private synchronized void startComponents(
-      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) throws Exception {
-    prepareNativeLibraries(zooKeeper, broker);
-    if (zooKeeper != null) {
+      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker, @Nullable KraftConfig kraft)
+      throws Exception {
+    ZooCfg member = kraft == null ? zooKeeper : kraft.zooKeeper();
+    prepareNativeLibraries(member, broker);
+    if (kraft != null) {
+      metadataQuorum = resources.add(MetadataQuorum.start(kraft, this::onLaneFailure));
+      zooKeeperServer = metadataQuorum.server();
+    } else if (zooKeeper != null) {
       startZooKeeper(zooKeeper);
     }
     if (broker != null) {
-      startBroker(broker, zooKeeper != null && zooKeeper.ensemble() != null);
+      startBroker(broker, member != null && member.ensemble() != null);
     }
   }
 
@@ -214,6 +229,16 @@ public final class Node implements AutoCloseable {
 
   private KafkaBroker newBroker(BrokerConfig config, Runnable onAllLogDirsOffline)
       throws Exception {
+    MetadataQuorum quorum = metadataQuorum;
+    if (quorum != null) {
+      return KafkaBroker.start(
+          config,
+          quorum::zkServers,
+          quorum.describer(),
+          Clock.SYSTEM,
+          this::onLaneFailure,
+          onAllLogDirsOffline);
+    }
     return KafkaBroker.start(
         MisparsedZkChrootDetector.resolveChroot(
             config, transport -> zkServers(transport, config.zooKeeper())),

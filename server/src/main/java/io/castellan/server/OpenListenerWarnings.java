@@ -4,6 +4,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ListenerSecurity;
+import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.ZooAdmin;
@@ -21,6 +22,17 @@ final class OpenListenerWarnings {
 
   private OpenListenerWarnings() {}
 
+  /** Returns one log line per such listener, including the controller listeners. */
+  static List<String> of(ServerConfig config) {
+    OpenListenerWarnings open = new OpenListenerWarnings();
+    if (config.kraft() != null) {
+      open.addListeners(
+          "The controller listener ", config.kraft().node().listeners().asListenerSettings());
+    }
+    open.warnings.addAll(of(config.zooKeeper(), config.broker()));
+    return open.warnings;
+  }
+
   /** Returns one log line per such listener. */
   static List<String> of(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
     OpenListenerWarnings open = new OpenListenerWarnings();
@@ -30,7 +42,7 @@ final class OpenListenerWarnings {
       open.addQuorumPorts(zooKeeper);
     }
     if (broker != null) {
-      open.addBroker(broker);
+      open.addListeners("The Kafka listener ", broker.listeners());
     }
     return open.warnings;
   }
@@ -92,12 +104,12 @@ final class OpenListenerWarnings {
     }
   }
 
-  private void addBroker(BrokerConfig config) {
-    for (Endpoint listener : config.listeners().listeners()) {
-      ListenerSecurity security = config.listeners().security(listener.name());
+  private void addListeners(String kind, ListenerSettings settings) {
+    for (Endpoint listener : settings.listeners()) {
+      ListenerSecurity security = settings.security(listener.name());
       if (security.sasl() == null && !needsCertificate(security.tls())) {
         add(
-            "The Kafka listener " + listener.name(),
+            kind + listener.name(),
             listener.host(),
             listener.port(),
             "Use SASL or ssl.client.auth=required, or bind it to 127.0.0.1");

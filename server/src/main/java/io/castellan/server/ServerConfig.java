@@ -1,24 +1,34 @@
 package io.castellan.server;
 
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.BrokerProperties;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KeyReport;
+import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.config.kraft.KraftDirectories;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The validated config of one Castellan process. Loading it reads files but writes nothing.
  *
- * @param zooKeeper the ZooKeeper config, or null to run without ZooKeeper
+ * @param zooKeeper the ZooKeeper config, or null to run without a ZooKeeper for clients
  * @param broker the broker config, or null to run without a broker
+ * @param kraft the KRaft-style config, or null in ZooKeeper mode. It contains the embedded
+ *     ZooKeeper server's config, so {@code zooKeeper} is then null
  * @param warnings the lines to log at startup, each starting with the source that it is about
  */
 record ServerConfig(
-    @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker, List<String> warnings) {
+    @Nullable ZooCfg zooKeeper,
+    @Nullable BrokerConfig broker,
+    @Nullable KraftConfig kraft,
+    List<String> warnings) {
 
   /**
    * Reads and validates the config that the command line names.
@@ -33,7 +43,6 @@ record ServerConfig(
     Path brokerFile = commandLine.serverProperties();
     List<String> warnings = new ArrayList<>();
     ZooCfg zooKeeper = null;
-    BrokerConfig broker = null;
     if (zooFile != null) {
       zooKeeper = ZooCfg.load(zooFile, systemProperties);
       addWarnings(warnings, zooFile.toString(), zooKeeper.report());
@@ -41,11 +50,46 @@ record ServerConfig(
         warnings.add(zooFile + ": only one server is listed, so ZooKeeper runs in standalone mode");
       }
     }
-    if (brokerFile != null) {
-      broker = BrokerConfig.load(brokerFile, commandLine.overrides());
-      addWarnings(warnings, brokerFile.toString(), broker.report());
+    ServerConfig withoutKafka = new ServerConfig(zooKeeper, null, null, List.of());
+    if (brokerFile == null) {
+      return withoutKafka.withWarnings(warnings);
     }
-    return new ServerConfig(zooKeeper, broker, List.copyOf(warnings));
+    ServerConfig config =
+        BrokerProperties.load(
+            brokerFile,
+            commandLine.overrides(),
+            settings -> withoutKafka.withKafka(settings, environment));
+    addWarnings(warnings, brokerFile.toString(), config.kafkaReport());
+    return config.withWarnings(warnings);
+  }
+
+  /**
+   * Returns a copy with the servers that the keys of a server.properties configure.
+   *
+   * @throws ConfigException with a one-line message that names the key or directory
+   */
+  ServerConfig withKafka(Settings settings, Map<String, String> environment) {
+    if (!BrokerProperties.isKraftStyle(settings)) {
+      BrokerConfig config = BrokerConfig.of(settings);
+      KraftDirectories.rejectInZooKeeperMode(config.logs().dirs());
+      return new ServerConfig(zooKeeper, config, null, warnings);
+    }
+    if (zooKeeper != null) {
+      throw new ConfigException(
+          "process.roles is set, so the controllers hold the metadata and there is no use for a"
+              + " ZooKeeper config. Remove that config, or remove process.roles");
+    }
+    KraftConfig config = KraftConfig.of(settings, environment);
+    return new ServerConfig(null, config.broker(), config, warnings);
+  }
+
+  /** Returns the warnings about the keys that were passed to {@link #withKafka}. */
+  KeyReport kafkaReport() {
+    return kraft != null ? kraft.report() : Objects.requireNonNull(broker).report();
+  }
+
+  ServerConfig withWarnings(List<String> lines) {
+    return new ServerConfig(zooKeeper, broker, kraft, List.copyOf(lines));
   }
 
   private static void addWarnings(List<String> warnings, String source, KeyReport report) {

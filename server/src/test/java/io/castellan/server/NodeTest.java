@@ -237,7 +237,7 @@ class NodeTest {
     Map<String, String> props = new HashMap<>(brokerProps("localhost:" + port, "logs"));
     props.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
     Path logs = directory.resolve("logs");
-    try (Node node = Node.startEmbedded(zooKeeper(port), BrokerConfig.of(props));
+    try (Node node = Node.start(zooKeeper(port), BrokerConfig.of(props));
         Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort))) {
       Files.move(logs, directory.resolve("gone"));
       Files.writeString(logs, "no directory");

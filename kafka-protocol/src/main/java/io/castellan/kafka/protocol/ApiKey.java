@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
  * and header versions.
  *
  * <p>Each version range is the union of those of Apache Kafka 0.8 to 4.4, so any client finds a
- * common version. KRaft-only keys (52 to 55, 59, 62 to 64, 70, 73, 80 to 82, 94) are omitted. This
- * enum defines which versions can be serialized; the server decides which of them a listener
- * advertises.
+ * common version. Of the KRaft-only keys, only DescribeQuorum is included; the others (52 to 54,
+ * 59, 62 to 64, 70, 73, 80 to 82, 94) are omitted. This enum defines which versions can be
+ * serialized; the server decides which of them a listener advertises.
  *
  * <p>See the Kafka protocol guide, and KIP-482 for flexible versions and their headers.
  */
@@ -66,6 +66,7 @@ public enum ApiKey {
   ALTER_CLIENT_QUOTAS(49, "AlterClientQuotas", 0, 1, 1),
   DESCRIBE_USER_SCRAM_CREDENTIALS(50, "DescribeUserScramCredentials", 0, 0, 0),
   ALTER_USER_SCRAM_CREDENTIALS(51, "AlterUserScramCredentials", 0, 0, 0),
+  DESCRIBE_QUORUM(55, "DescribeQuorum", 0, 2, 0),
   ALTER_PARTITION(56, "AlterPartition", 0, 3, 0),
   UPDATE_FEATURES(57, "UpdateFeatures", 0, 2, 0),
   ENVELOPE(58, "Envelope", 0, 0, 0),

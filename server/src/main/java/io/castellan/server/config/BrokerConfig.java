@@ -1,6 +1,5 @@
 package io.castellan.server.config;
 
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -47,24 +46,7 @@ public record BrokerConfig(
    * @throws ConfigException with a one-line message that names the file or key
    */
   public static BrokerConfig load(Path file, List<String> overrides) {
-    ConfigFile source = ConfigFile.ofKafka(file);
-    for (String override : overrides) {
-      int equals = override.indexOf('=');
-      if (equals <= 0) {
-        throw new ConfigException("--override: " + override + " is not in the format key=value");
-      }
-      source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
-    }
-    try {
-      ApacheConfigParsingFallback.resolveBroker(source);
-      return ofResolved(
-          ConfigProviderResolver.resolve(source.values(), System.getenv()),
-          source.diagnostics(PRODUCT, ApacheConfigParsingFallback.literalChroot(source)));
-    } catch (ConfigException e) {
-      throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
-    } catch (InvalidPathException e) {
-      throw new ConfigException(file + ": " + ConfigException.describe(e));
-    }
+    return BrokerProperties.load(file, overrides, BrokerConfig::ofZooKeeperMode);
   }
 
   /**
@@ -73,20 +55,27 @@ public record BrokerConfig(
    * @throws ConfigException with a one-line message that names the key
    */
   public static BrokerConfig of(Map<String, String> entries) {
-    return ofResolved(
-        ConfigProviderResolver.resolve(entries, System.getenv()), ConfigFileDiagnostics.NONE);
+    return ofZooKeeperMode(BrokerProperties.of(entries));
   }
 
-  private static BrokerConfig ofResolved(
-      Map<String, String> entries, ConfigFileDiagnostics diagnostics) {
-    Settings settings = Settings.ofFile(ConfigTable.broker(), withBothIds(entries), diagnostics);
-    if (settings.isSet("process.roles")) {
+  private static BrokerConfig ofZooKeeperMode(Settings settings) {
+    if (BrokerProperties.isKraftStyle(settings)) {
       throw new ConfigException(
           "process.roles: "
-              + entries.get("process.roles")
-              + " selects KRaft mode, which Castellan does not support. Remove process.roles and"
-              + " set zookeeper.connect");
+              + settings.text("process.roles")
+              + " selects KRaft mode, which configures more than a broker. Parse it with"
+              + " KraftConfig, or remove process.roles and set zookeeper.connect");
     }
+    return of(settings);
+  }
+
+  /**
+   * Parses the keys of a broker in ZooKeeper mode, or those that were derived from a KRaft-style
+   * config.
+   *
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static BrokerConfig of(Settings settings) {
     UnsupportedPluginCheck.reject(settings);
     return new BrokerConfig(
         settings,
@@ -114,22 +103,6 @@ public record BrokerConfig(
   }
 
   /**
-   * Copies broker.id to node.id or the reverse. They are synonyms, and Apache Kafka reports both
-   * when one is set.
-   */
-  private static Map<String, String> withBothIds(Map<String, String> entries) {
-    Map<String, String> all = new TreeMap<>(entries);
-    String brokerId = entries.get("broker.id");
-    String nodeId = entries.get("node.id");
-    if (brokerId != null) {
-      all.putIfAbsent("node.id", brokerId);
-    } else if (nodeId != null) {
-      all.put("broker.id", nodeId);
-    }
-    return all;
-  }
-
-  /**
    * Returns a copy of this config that uses the ZooKeeper chroot as Apache Kafka would parse it.
    * Apache Kafka treats a trailing comment on the zookeeper.connect line as part of the chroot
    * path. Returns null if that path is the same as the chroot in {@link #zooKeeper}.
@@ -142,9 +115,7 @@ public record BrokerConfig(
     Map<String, String> entries = new TreeMap<>(settings.originals());
     String servers = settings.getText("zookeeper.connect").split("/", 2)[0];
     entries.put("zookeeper.connect", servers + diagnostics.literalChroot());
-    BrokerConfig literal =
-        ofResolved(
-            entries, new ConfigFileDiagnostics(diagnostics.lines(), diagnostics.warnings(), null));
+    BrokerConfig literal = of(BrokerProperties.withEntries(settings, entries));
     boolean waits = zooKeeper.equals(zooKeeper.withoutConnectionTimeout());
     return waits ? literal.waitingForZooKeeper() : literal;
   }

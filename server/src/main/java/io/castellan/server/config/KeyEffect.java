@@ -34,7 +34,7 @@ public enum KeyEffect {
    */
   SAID_ELSEWHERE("the server's own server.N line decides, as in Apache ZooKeeper"),
   /**
-   * The key configures an unsupported security feature: signed OAUTHBEARER tokens, or tuning of
+   * The key configures an unsupported security feature: OAuth client assertions, or tuning of
    * Apache's own TLS and SASL code.
    */
   SECURITY("this security feature is not supported"),
@@ -107,7 +107,9 @@ public enum KeyEffect {
   /** The key tunes internals of Apache Kafka or Apache ZooKeeper that Castellan does not have. */
   STOCK_INTERNALS("it tunes internals that only Apache's server has"),
   /** The key is obsolete: Apache Kafka or Apache ZooKeeper no longer reads it either. */
-  IGNORED_BY_STOCK("Apache's server no longer reads it either");
+  IGNORED_BY_STOCK("Apache's server no longer reads it either"),
+  /** The key configures the connection to ZooKeeper, which a KRaft-style config does not have. */
+  ZOOKEEPER_MODE("process.roles is set, so the metadata is in the controllers");
 
   private final String reason;
 

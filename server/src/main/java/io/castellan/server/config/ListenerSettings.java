@@ -158,7 +158,7 @@ public record ListenerSettings(
     return chosen;
   }
 
-  private static Map<String, String> protocols(String text) {
+  static Map<String, String> protocols(String text) {
     Map<String, String> protocols = new TreeMap<>();
     for (String entry : split(text)) {
       int colon = entry.lastIndexOf(':');
@@ -206,7 +206,7 @@ public record ListenerSettings(
     return protocol;
   }
 
-  private static void checkNames(String key, List<Endpoint> endpoints) {
+  static void checkNames(String key, List<Endpoint> endpoints) {
     if (names(endpoints).size() != endpoints.size()) {
       throw new ConfigException(
           key
@@ -216,7 +216,7 @@ public record ListenerSettings(
     }
   }
 
-  private static void checkPorts(List<Endpoint> listeners) {
+  static void checkPorts(List<Endpoint> listeners) {
     for (int i = 0; i < listeners.size(); i++) {
       for (Endpoint other : listeners.subList(0, i)) {
         if (portsConflict(listeners.get(i), other)) {
@@ -248,7 +248,7 @@ public record ListenerSettings(
     return "PLAINTEXT://" + host + ":" + port;
   }
 
-  private static List<String> split(String text) {
+  static List<String> split(String text) {
     List<String> parts = new ArrayList<>();
     for (String part : text.split(",", -1)) {
       if (!part.isBlank()) {

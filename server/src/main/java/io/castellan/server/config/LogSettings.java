@@ -73,7 +73,12 @@ public record LogSettings(
     }
   }
 
-  private static List<Path> dirs(Settings settings) {
+  /**
+   * Returns the directories in {@code log.dirs} or {@code log.dir}.
+   *
+   * @throws ConfigException if there is none, or one is listed twice
+   */
+  public static List<Path> dirs(Settings settings) {
     String key = settings.text("log.dirs") == null ? "log.dir" : "log.dirs";
     Set<Path> dirs = new LinkedHashSet<>();
     for (String dir : settings.getText(key).split(",", -1)) {

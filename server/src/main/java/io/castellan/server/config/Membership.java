@@ -33,12 +33,16 @@ public record Membership(
    * @throws ConfigException with a one-line message that names the key
    */
   public static Membership of(Map<String, String> entries) {
+    return of(entries, false);
+  }
+
+  private static Membership of(Map<String, String> entries, boolean mayShareOnePort) {
     Map<Long, ServerLine> byId = new TreeMap<>();
     new TreeMap<>(entries)
         .forEach(
             (key, value) -> {
               if (key.startsWith(SERVER)) {
-                ServerLine server = ServerLine.parse(key, value.trim());
+                ServerLine server = ServerLine.parse(key, value.trim(), mayShareOnePort);
                 if (byId.put(server.id(), server) != null) {
                   throw new ConfigException(
                       SERVER
@@ -57,9 +61,23 @@ public record Membership(
    * @throws ConfigException with a one-line message that names the key
    */
   public static Membership parse(String text) {
+    return parse(text, false);
+  }
+
+  /**
+   * Parses a config that another server has sent. Its servers may have one port for quorum and
+   * election traffic, as the controllers of a KRaft-style config do.
+   *
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static Membership parseFromPeer(String text) {
+    return parse(text, true);
+  }
+
+  private static Membership parse(String text, boolean mayShareOnePort) {
     Map<String, String> entries = StrictPropertiesParser.parse(text);
     requireMembershipKeys(entries.keySet());
-    return of(entries).at(version(entries.getOrDefault(VERSION, "0").trim()));
+    return of(entries, mayShareOnePort).at(version(entries.getOrDefault(VERSION, "0").trim()));
   }
 
   /** Rejects keys that are not allowed in a dynamic config file or message. */

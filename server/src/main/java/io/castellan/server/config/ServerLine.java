@@ -33,6 +33,15 @@ public record ServerLine(
    * @throws ConfigException with a one-line message that names the key
    */
   public static ServerLine parse(String key, String text) {
+    return parse(key, text, false);
+  }
+
+  /**
+   * Parses the value of a server line.
+   *
+   * @param mayShareOnePort whether the quorum port and the election port may be the same
+   */
+  static ServerLine parse(String key, String text, boolean mayShareOnePort) {
     try {
       long id = Long.parseLong(key.substring("server.".length()));
       int semicolon = text.indexOf(';');
@@ -45,7 +54,7 @@ public record ServerLine(
           throw new ConfigException(key + ": " + text + " is not in the format " + FORMAT);
         }
         Address address = new Address(parts.get(0), port(parts.get(1)), port(parts.get(2)));
-        if (address.quorumPort() == address.electionPort()) {
+        if (address.quorumPort() == address.electionPort() && !mayShareOnePort) {
           throw new ConfigException(
               key
                   + ": "

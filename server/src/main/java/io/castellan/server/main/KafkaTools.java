@@ -1,6 +1,7 @@
 package io.castellan.server.main;
 
 import io.castellan.server.kafka.tool.ConsumerLagTool;
+import io.castellan.server.kraft.StorageTool;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
@@ -8,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * The main class of {@code castellan lag}. The first argument selects the tool, and the process
- * exits with the tool's exit code.
+ * The main class of {@code castellan lag} and {@code kafka-storage.sh}. The first argument selects
+ * the tool, and the process exits with the tool's exit code.
  */
 public final class KafkaTools {
   private static final int EXIT_USAGE = 2;
@@ -26,8 +27,10 @@ public final class KafkaTools {
     int exitCode = EXIT_USAGE;
     if (tool.equals("lag")) {
       exitCode = ConsumerLagTool.run(toolArgs, out, err);
+    } else if (tool.equals("storage")) {
+      exitCode = StorageTool.run(toolArgs, out, err);
     } else {
-      err.println("Unknown tool: " + tool + ". The only tool is lag");
+      err.println("Unknown tool: " + tool + ". The tools are lag and storage");
     }
     out.flush();
     err.flush();

@@ -67,6 +67,11 @@ public final class RebindableQuorumListener implements AutoCloseable {
     }
   }
 
+  /** Accepts this listener's connections from a shared port. */
+  public void acceptFrom(SharedPort port, SharedPort.Protocol protocol) {
+    port.serve(protocol, initializer);
+  }
+
   private void open(InetSocketAddress bindAddress) throws IOException {
     if (closed || listening.containsKey(bindAddress)) {
       return;

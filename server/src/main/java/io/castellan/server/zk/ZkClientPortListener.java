@@ -6,6 +6,7 @@ import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.RequestBoundaryFinder;
 import io.castellan.server.net.ServerSocketListener;
+import io.castellan.server.net.SharedPort;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.zk.protocol.net.ZkFrameDecoder;
 import io.netty.channel.Channel;
@@ -13,6 +14,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.local.LocalAddress;
+import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Objects;
@@ -82,6 +84,14 @@ final class ZkClientPortListener implements AutoCloseable {
     }
   }
 
+  /** Accepts clients from a shared port and from this process, and binds no TCP port. */
+  static ZkClientPortListener acceptFrom(SharedPort port, int maxFrameBytes) throws IOException {
+    ZkClientPortListener listener = new ZkClientPortListener(maxFrameBytes);
+    listener.local = InProcessListener.bind("zookeeper", listener.channelInitializer(null));
+    port.serve(SharedPort.Protocol.CLIENT, listener.channelInitializer(null));
+    return listener;
+  }
+
   /** Starts serving new connections. */
   void serve(ZkConnectionSharedResources context) {
     serverContext = context;
@@ -104,7 +114,8 @@ final class ZkClientPortListener implements AutoCloseable {
         if (tls != null) {
           tls.prepare(channel, connection);
         }
-        gate.install(tls != null);
+        // A shared port has already added its own TLS handler, if it uses TLS.
+        gate.install(tls != null || channel.pipeline().get(SslHandler.class) != null);
         channel
             .pipeline()
             .addLast(ZkFrameDecoder.forServer(maxFrameBytes))

@@ -13,6 +13,7 @@ import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.metrics.MetricsSource;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.ServerSocketListener;
+import io.castellan.server.net.SharedPort;
 import io.castellan.server.net.YieldingEventLoopExecutor;
 import io.castellan.server.zk.admin.AdminServerAndMonitoringLauncher;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
@@ -48,6 +49,7 @@ import io.castellan.server.zk.store.DeletedZkDataFileMonitor;
 import io.castellan.server.zk.store.QuorumPeerStorage;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.ZkSessionValidator;
 import io.castellan.server.zk.txn.ZkTxnPreparer;
@@ -63,6 +65,8 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -92,6 +96,7 @@ public final class ZooKeeperServer implements AutoCloseable {
 
   private final ZooCfg config;
   private final NettyTransport transport;
+  private final @Nullable SharedPort sharedPort;
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
   private final ZooKeeperMetrics metrics = new ZooKeeperMetrics();
@@ -107,6 +112,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private @Nullable ZkClientPortListener listener;
   private @Nullable AdminServerAndMonitoringLauncher adminServices;
   private @Nullable ZkAuditLogger audit;
+  private @Nullable ZkWritePipeline writePipeline;
 
   /**
    * The state recovered from the data directories at startup.
@@ -141,7 +147,12 @@ public final class ZooKeeperServer implements AutoCloseable {
       Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory) {}
 
   private ZooKeeperServer(
-      ZooCfg config, NettyTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
+      ZooCfg config,
+      NettyTransport transport,
+      @Nullable SharedPort sharedPort,
+      Clock clock,
+      BiConsumer<Lane, Throwable> onFailure) {
+    this.sharedPort = sharedPort;
     this.config = config;
     this.transport = transport;
     this.clock = clock;
@@ -161,7 +172,23 @@ public final class ZooKeeperServer implements AutoCloseable {
   public static ZooKeeperServer start(
       ZooCfg config, NettyTransport transport, Clock clock, BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
-    ZooKeeperServer server = new ZooKeeperServer(config, transport, clock, onFailure);
+    return start(config, transport, null, clock, onFailure);
+  }
+
+  /**
+   * Starts a server that may take all of its connections from a shared port.
+   *
+   * @param sharedPort if not null, the server binds no client, quorum or election port, and has no
+   *     {@link #address}
+   */
+  public static ZooKeeperServer start(
+      ZooCfg config,
+      NettyTransport transport,
+      @Nullable SharedPort sharedPort,
+      Clock clock,
+      BiConsumer<Lane, Throwable> onFailure)
+      throws IOException {
+    ZooKeeperServer server = new ZooKeeperServer(config, transport, sharedPort, clock, onFailure);
     try {
       server.startComponents();
       server.auditServerStart(true);
@@ -188,6 +215,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     Storage storage = recoverStorage();
     Lanes lanes = createLanes();
     Pipeline pipeline = createPipeline(storage, lanes, requestLimits);
+    writePipeline = pipeline.ensemble();
 
     // In an ensemble, create the quorum peer before the lanes start. It joins the ensemble only in
     // the last startup step.
@@ -352,14 +380,23 @@ public final class ZooKeeperServer implements AutoCloseable {
     QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);
     QuorumPeerStorage store = storage.directories().quorumPeerStore();
     QuorumMetrics quorumMetrics = new QuorumMetrics(metrics.registry());
-    NettyTransport quorumTransport =
-        resources
-            .add(NettyTransport.open("zk-quorum", 1))
-            .withSecurity(
-                QuorumTlsSaslInitializer.of(
-                    config.tls().quorum(),
-                    config.auth().betweenServers(),
-                    ensembleConfig.membership()));
+    NettyTransport quorumTransport;
+    NettyTransport electionTransport;
+    if (sharedPort == null) {
+      quorumTransport =
+          resources
+              .add(NettyTransport.open("zk-quorum", 1))
+              .withSecurity(
+                  QuorumTlsSaslInitializer.of(
+                      config.tls().quorum(),
+                      config.auth().betweenServers(),
+                      ensembleConfig.membership()));
+      electionTransport = quorumTransport;
+    } else {
+      quorumTransport = transport.withSecurity(sharedPort.connecting(SharedPort.Protocol.QUORUM));
+      electionTransport =
+          transport.withSecurity(sharedPort.connecting(SharedPort.Protocol.ELECTION));
+    }
     ZkWritePipeline ensemble = pipeline.ensemble();
     return resources.add(
         new QuorumPeer(
@@ -370,7 +407,8 @@ public final class ZooKeeperServer implements AutoCloseable {
             new RoleFactory(
                 ensemble, peerConfig, storage.committedLog(), pipeline.preparerFactory()),
             quorumMetrics,
-            quorumTransport));
+            quorumTransport,
+            electionTransport));
   }
 
   /** Queues the periodic tasks, which begin when the lanes start. */
@@ -420,6 +458,11 @@ public final class ZooKeeperServer implements AutoCloseable {
    */
   private void joinEnsemble(QuorumPeer peer, ZooEnsemble ensembleConfig, Lanes lanes)
       throws IOException {
+    if (sharedPort != null) {
+      peer.acceptFrom(sharedPort);
+      lanes.ensemble().execute(peer::start);
+      return;
+    }
     peer.open(ensembleConfig.own(), ensembleConfig.bindRetries());
     ZkClientPortListener clientPortListener = boundListener();
     Lane lane = lanes.ensemble();
@@ -460,6 +503,12 @@ public final class ZooKeeperServer implements AutoCloseable {
    * that still holds the port may still be writing to the log.
    */
   private void bindClientPorts() throws IOException {
+    if (sharedPort != null) {
+      listener =
+          endpoints.add(
+              ZkClientPortListener.acceptFrom(sharedPort, config.limits().maxRequestBytes()));
+      return;
+    }
     ServerSocketListener.SocketOptions socketOptions =
         new ServerSocketListener.SocketOptions(
             config.listener().backlog(), -1, -1, config.listener().tcpKeepAlive());
@@ -512,7 +561,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     listener.serve(serverContext);
     log.info(
         "zookeeper serving address={} tls={} zxid=0x{} nodes={} sessions={}",
-        listener.address(),
+        sharedPort == null ? listener.address() : listener.localAddress(),
         listener.secureAddress(),
         Long.toHexString(ensemble.tree().lastZxid()),
         ensemble.tree().image().count(),
@@ -569,6 +618,21 @@ public final class ZooKeeperServer implements AutoCloseable {
    */
   public EventLoopGroup localEventLoops() {
     return boundListener().localEventLoops();
+  }
+
+  /** Returns this server's current data tree, which may lag behind the leader's. Thread-safe. */
+  public ImmutableDataTree dataTree() {
+    return startedPipeline().tree().image();
+  }
+
+  private ZkWritePipeline startedPipeline() {
+    return Objects.requireNonNull(writePipeline, "The ZooKeeper server has not been started");
+  }
+
+  /** Returns the state of replication, or nothing if this server is not an active leader. */
+  public CompletableFuture<Optional<LeaderStatus>> leaderStatus() {
+    ZkWritePipeline ensemble = startedPipeline();
+    return CompletableFuture.supplyAsync(() -> LeaderStatus.of(ensemble), ensemble.lane());
   }
 
   /** Returns the AdminServer's address, or null if it is disabled. */

@@ -33,6 +33,7 @@ import io.castellan.kafka.protocol.message.DescribeDelegationToken;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.DescribeProducers;
+import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.DescribeTopicPartitions;
 import io.castellan.kafka.protocol.message.DescribeTransactions;
@@ -139,8 +140,10 @@ import io.castellan.server.kafka.handler.group.StreamsGroupTopologyDescriptionUp
 import io.castellan.server.kafka.handler.group.SyncGroupHandler;
 import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
 import io.castellan.server.kafka.handler.metadata.DescribeClusterHandler;
+import io.castellan.server.kafka.handler.metadata.DescribeQuorumHandler;
 import io.castellan.server.kafka.handler.metadata.DescribeTopicPartitionsHandler;
 import io.castellan.server.kafka.handler.metadata.MetadataHandler;
+import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
 import io.castellan.server.kafka.handler.produce.ProduceAppender;
 import io.castellan.server.kafka.handler.produce.ProduceHandler;
 import io.castellan.server.kafka.handler.security.AlterUserScramCredentialsHandler;
@@ -251,6 +254,13 @@ public final class KafkaApis {
         new DescribeTopicPartitionsHandler(image, config.clients().describedPartitions()));
     registry.register(
         FindCoordinator.Request.class, new FindCoordinatorHandler(image, autoCreation));
+  }
+
+  /** Registers the DescribeQuorum handler, unless {@code quorum} is null, as in ZooKeeper mode. */
+  void serveQuorum(@Nullable MetadataQuorumSource quorum) {
+    if (quorum != null) {
+      registry.register(DescribeQuorum.Request.class, new DescribeQuorumHandler(quorum, image));
+    }
   }
 
   /**

@@ -8,6 +8,7 @@ import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.controller.ControllerRequestHandlerContext;
+import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
 import io.castellan.server.kafka.handler.produce.ProduceAppender;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
@@ -98,9 +99,25 @@ public final class KafkaBroker implements AutoCloseable {
       BiConsumer<Lane, Throwable> onFailure,
       Runnable onAllLogDirsFailed)
       throws Exception {
+    return start(config, zooKeeper, null, clock, onFailure, onAllLogDirsFailed);
+  }
+
+  /**
+   * Starts a broker that may belong to a cluster with a KRaft-style config.
+   *
+   * @param quorum the source of DescribeQuorum responses, or null in ZooKeeper mode
+   */
+  public static KafkaBroker start(
+      BrokerConfig config,
+      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
+      @Nullable MetadataQuorumSource quorum,
+      Clock clock,
+      BiConsumer<Lane, Throwable> onFailure,
+      Runnable onAllLogDirsFailed)
+      throws Exception {
     KafkaBroker broker = new KafkaBroker(config, new BrokerResourceManager(clock, onFailure));
     try {
-      broker.startComponents(zooKeeper, onAllLogDirsFailed);
+      broker.startComponents(zooKeeper, quorum, onAllLogDirsFailed);
       return broker;
     } catch (Exception e) {
       broker.close();
@@ -109,7 +126,9 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private void startComponents(
-      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper, Runnable onAllLogDirsFailed)
+      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
+      @Nullable MetadataQuorumSource quorum,
+      Runnable onAllLogDirsFailed)
       throws Exception {
     Clock clock = runtime.clock();
     Lane maintenanceLane = runtime.maintenanceLane();
@@ -174,6 +193,7 @@ public final class KafkaBroker implements AutoCloseable {
         () -> TransactionSettings.verifiesPartitions(settings.effective());
     KafkaApis apis = new KafkaApis(network.apiTable(), config, lifecycle);
     apis.serveMetadata();
+    apis.serveQuorum(quorum);
     apis.serveProduce(
         partitions,
         new ProduceAppender(coordinators.txnPartitionVerifier(), verifiesPartitions),

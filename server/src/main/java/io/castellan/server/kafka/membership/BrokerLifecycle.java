@@ -2,6 +2,7 @@ package io.castellan.server.kafka.membership;
 
 import static java.util.Objects.requireNonNull;
 
+import io.castellan.server.config.BrokerProperties;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
@@ -86,10 +87,12 @@ public final class BrokerLifecycle implements AutoCloseable {
     this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
     this.metadataCache = new MetadataCache(lane, this::onImagePublished);
     ZooKeeperConnect connect = membershipConfig.config().zooKeeper();
+    // In a KRaft-style cluster, the controller listener has already authenticated the connection.
+    boolean kraftStyle = BrokerProperties.isKraftStyle(membershipConfig.config().settings());
     ZkClientSettings zkSettings =
         new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
             .withMaxInFlight(connect.maxInFlight())
-            .withLogin(ZkClientSaslLoginLoader.find())
+            .withLogin(kraftStyle ? null : ZkClientSaslLoginLoader.find())
             .withAbandoned(this.sessionFile.read());
     this.zk =
         ZkClient.start(servers, zkSettings, lane, sessionStats.wrap(new SessionEventHandler()));

@@ -97,6 +97,7 @@ final class InterBrokerApiAuthorizer {
           DESCRIBE_USER_SCRAM_CREDENTIALS,
           ALTER_USER_SCRAM_CREDENTIALS,
           UPDATE_FEATURES,
+          DESCRIBE_QUORUM,
           DESCRIBE_CLUSTER,
           DESCRIBE_PRODUCERS,
           DESCRIBE_TRANSACTIONS,

@@ -236,7 +236,8 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   private static boolean isNew(LogDirectory directory) {
-    return directory.meta() == null && directory.partitions().isEmpty();
+    MetaProperties meta = directory.meta();
+    return (meta == null || meta.isOnlyFormatted()) && directory.partitions().isEmpty();
   }
 
   /**

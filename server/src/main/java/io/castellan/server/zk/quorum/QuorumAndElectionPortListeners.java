@@ -3,6 +3,7 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ServerLine.Address;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.net.SharedPort;
 import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
 import io.castellan.server.zk.quorum.election.QuorumListenAddresses;
 import java.io.IOException;
@@ -63,6 +64,12 @@ final class QuorumAndElectionPortListeners {
     election.open(listenAddresses(localServer, Address::electionPort), retries);
     quorum.listenAt(listenAddresses(localServer, Address::quorumPort));
     quorum.listenForObserversAt(observerMasterAddresses(localServer));
+  }
+
+  /** Accepts all connections from a shared port, and binds none of its own. */
+  void acceptFrom(SharedPort shared) {
+    election.acceptFrom(shared);
+    quorum.acceptFrom(shared);
   }
 
   private Set<InetSocketAddress> listenAddresses(

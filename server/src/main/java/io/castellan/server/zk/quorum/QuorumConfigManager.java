@@ -122,7 +122,7 @@ final class QuorumConfigManager {
       return null;
     }
     try {
-      Membership received = Membership.parse(text);
+      Membership received = Membership.parseFromPeer(text);
       if (received.version() <= quorumConfig.active().version()) {
         return null;
       }

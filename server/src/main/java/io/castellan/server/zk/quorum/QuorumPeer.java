@@ -4,6 +4,7 @@ import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.SharedPort;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.pipeline.QuorumModeZabActionExecutor;
@@ -58,7 +59,8 @@ public final class QuorumPeer
       Lane historyLane,
       RoleFactory roleFactory,
       QuorumMetrics metrics,
-      NettyTransport transport) {
+      NettyTransport quorumTransport,
+      NettyTransport electionTransport) {
     this.lane = pipeline.lane();
     this.historyLane = historyLane;
     this.pipeline = pipeline;
@@ -68,12 +70,20 @@ public final class QuorumPeer
     this.metrics = metrics;
     this.observerMasterPort = config.roles().observerMasterPort();
     this.quorumConfig = new QuorumConfigManager(pipeline, config);
-    this.connections = new ZabConnectionManager(pipeline, transport, config, quorumConfig, this);
+    this.connections =
+        new ZabConnectionManager(pipeline, quorumTransport, config, quorumConfig, this);
     this.metricsRecorder =
         new ZabMetricsRecorder(metrics, connections::nameOf, this::syncsInProgress);
     this.lifecycle =
         new QuorumPeerLifecycle(
-            pipeline, config, storage, quorumConfig, roleFactory, connections, metrics, transport);
+            pipeline,
+            config,
+            storage,
+            quorumConfig,
+            roleFactory,
+            connections,
+            metrics,
+            electionTransport);
     this.listeners =
         new QuorumAndElectionPortListeners(
             lifecycle.electionDriver().port(),
@@ -92,6 +102,11 @@ public final class QuorumPeer
    */
   public void open(ServerLine localServer, int retries) throws IOException {
     listeners.open(localServer, retries);
+  }
+
+  /** Takes election and quorum connections from a shared port, in place of {@link #open}. */
+  public void acceptFrom(SharedPort port) {
+    listeners.acceptFrom(port);
   }
 
   /**

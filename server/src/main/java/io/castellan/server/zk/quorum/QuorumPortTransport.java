@@ -3,6 +3,7 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
 import io.castellan.server.net.RebindableQuorumListener;
+import io.castellan.server.net.SharedPort;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -79,6 +80,11 @@ final class QuorumPortTransport implements AutoCloseable {
    */
   void listenAt(Set<InetSocketAddress> addresses) throws IOException {
     port.rebind(addresses);
+  }
+
+  /** Accepts learners from a shared port, in place of a quorum port. */
+  void acceptFrom(SharedPort shared) {
+    port.acceptFrom(shared, SharedPort.Protocol.QUORUM);
   }
 
   /** Binds the observer master port to exactly these addresses. */

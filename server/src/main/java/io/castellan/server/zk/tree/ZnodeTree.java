@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The applied state of a server: the data tree and the sessions as of the last applied transaction.
- * Owned by the ensemble lane, and by the starting thread during startup.
+ * Owned by the ensemble lane, and by the starting thread during startup. Any thread may call {@link
+ * #image}.
  */
 public final class ZnodeTree {
   /**
@@ -33,7 +34,7 @@ public final class ZnodeTree {
   private Map<Long, Integer> sessionTimeoutsMs = new HashMap<>();
   private Set<String> containerAndTtlPaths = new HashSet<>();
   private final DataTreeDigestHistory digests = new DataTreeDigestHistory();
-  private ImmutableDataTree image;
+  private volatile ImmutableDataTree image;
   private @Nullable SnapshotDataTreeBuilder loader;
   private long lastZxid;
   private long digestMismatchCount;

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -129,6 +130,11 @@ public final class ConnectedLearnerRegistry {
     Set<Long> ids = new HashSet<>();
     byConnection.values().forEach(learner -> ids.add(learner.serverId));
     return ids;
+  }
+
+  /** Returns when a connected learner last sent a packet, on the monotonic clock. */
+  public long lastHeardMs(long connection) {
+    return Objects.requireNonNull(byConnection.get(connection)).lastHeardMs;
   }
 
   public int count() {

@@ -52,7 +52,7 @@ public final class LearnerReconfigHandler {
    */
   static Membership membershipOf(LoggedTxn txn) {
     byte[] text = txn.txn() instanceof SetDataTxn set ? set.data() : null;
-    return Membership.parse(text == null ? "" : new String(text, StandardCharsets.UTF_8));
+    return Membership.parseFromPeer(text == null ? "" : new String(text, StandardCharsets.UTF_8));
   }
 
   /**
@@ -79,7 +79,7 @@ public final class LearnerReconfigHandler {
     if (!quorumConfig.isReconfigEnabled() || text.isBlank()) {
       return true;
     }
-    leaderConfig = parseOrLeave(() -> Membership.parse(text), actions);
+    leaderConfig = parseOrLeave(() -> Membership.parseFromPeer(text), actions);
     if (leaderConfig != null && quorumConfig.replaceProposed(leaderConfig)) {
       actions.add(new ZabAction.WriteNextConfig(leaderConfig));
     }

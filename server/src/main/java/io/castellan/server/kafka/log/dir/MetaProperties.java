@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log.dir;
 
+import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param brokerId the broker id, or -1 if absent
  * @param clusterId the cluster id, or null if absent
  * @param otherProperties keys unused in ZooKeeper mode, which are preserved when the file is
- *     rewritten
+ *     rewritten; they include the version if it is that of a KRaft-style config
  */
 public record MetaProperties(
     int brokerId, @Nullable String clusterId, Map<String, String> otherProperties) {
@@ -30,8 +31,8 @@ public record MetaProperties(
   /**
    * Reads the file from a log directory, or returns null if it does not exist.
    *
-   * @throws StorageException if the version is not 0; version 1 is a KRaft directory, which a
-   *     ZooKeeper-mode broker must not modify
+   * @throws StorageException if the version is unknown or 1; version 1 is a directory of Apache
+   *     Kafka in KRaft mode, which the broker must not modify
    */
   public static @Nullable MetaProperties read(Path directory) {
     Path file = directory.resolve(FILE);
@@ -49,7 +50,7 @@ public record MetaProperties(
     if (version.isEmpty()) {
       throw corruptFileError(file, "no version line");
     }
-    if (!version.equals("0")) {
+    if (!version.equals("0") && !version.equals(KraftMetaProperties.VERSION)) {
       throw StorageException.corrupt(
           file,
           "version: "
@@ -62,6 +63,9 @@ public record MetaProperties(
       if (!key.equals(VERSION) && !key.equals(BROKER_ID) && !key.equals(CLUSTER_ID)) {
         otherProperties.put(key, properties.getProperty(key));
       }
+    }
+    if (!version.equals("0")) {
+      otherProperties.put(VERSION, version);
     }
     return new MetaProperties(
         brokerId(properties, file), properties.getProperty(CLUSTER_ID), otherProperties);
@@ -90,6 +94,14 @@ public record MetaProperties(
     }
   }
 
+  /**
+   * Returns whether the directory was formatted for a KRaft-style config and no broker has used it
+   * yet. The broker adds its id at its first start.
+   */
+  public boolean isOnlyFormatted() {
+    return brokerId < 0 && otherProperties.containsKey(VERSION);
+  }
+
   /** Durably replaces the file in a log directory. */
   void write(Path directory, long nowMs) {
     StringBuilder text = new StringBuilder("#\n#").append(Instant.ofEpochMilli(nowMs)).append('\n');
@@ -99,7 +111,9 @@ public record MetaProperties(
     if (brokerId >= 0) {
       text.append(BROKER_ID).append('=').append(brokerId).append('\n');
     }
-    text.append(VERSION).append("=0\n");
+    if (!otherProperties.containsKey(VERSION)) {
+      text.append(VERSION).append("=0\n");
+    }
     otherProperties.forEach(
         (key, value) -> text.append(key).append('=').append(value).append('\n'));
     new CheckpointFile(directory.resolve(FILE)).write(text.toString());

@@ -17,19 +17,21 @@ import org.slf4j.LoggerFactory;
 public final class ScramCredentialLookup {
   private static final Logger log = LoggerFactory.getLogger(ScramCredentialLookup.class);
 
-  private volatile @Nullable Supplier<ClusterImage> image;
+  private volatile Function<String, Map<String, String>> userConfigs = user -> Map.of();
 
   public void setImageSource(Supplier<ClusterImage> source) {
-    image = source;
+    setUserConfigSource(user -> source.get().userConfigs().getOrDefault(user, Map.of()));
+  }
+
+  /** Sets the function that returns a user's config, for a node that has no cluster image. */
+  void setUserConfigSource(Function<String, Map<String, String>> source) {
+    userConfigs = source;
   }
 
   /** Returns a function that finds a user's credential for one mechanism. */
   Function<String, @Nullable ScramCredential> forMechanism(ScramHash hash) {
     return user -> {
-      Supplier<ClusterImage> source = image;
-      Map<String, String> config =
-          source == null ? Map.of() : source.get().userConfigs().getOrDefault(user, Map.of());
-      String text = config.get(hash.mechanism());
+      String text = userConfigs.apply(user).get(hash.mechanism());
       try {
         return text == null ? null : ScramCredential.parse(text);
       } catch (IllegalArgumentException e) {

@@ -6,6 +6,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
 import io.castellan.server.net.RebindableQuorumListener;
+import io.castellan.server.net.SharedPort;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.netty.bootstrap.Bootstrap;
@@ -119,6 +120,11 @@ public final class ElectionConnectionManager implements AutoCloseable {
    */
   public void moveTo(Set<InetSocketAddress> addresses) throws IOException {
     port.rebind(addresses);
+  }
+
+  /** Accepts election connections from a shared port, in place of an election port. */
+  public void acceptFrom(SharedPort shared) {
+    port.acceptFrom(shared, SharedPort.Protocol.ELECTION);
   }
 
   private static void pause() throws IOException {

@@ -1,0 +1,186 @@
+package io.castellan.server.config.kraft;
+
+import io.castellan.server.config.AuthorizerSettings;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.BrokerProperties;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KeyReport;
+import io.castellan.server.config.ListenerSecurity;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.TlsSettings;
+import io.castellan.server.config.ZooCfg;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A KRaft-style server.properties, translated and checked against the data directories.
+ *
+ * @param voters the controllers sorted by id; empty on a broker-only node that has only {@code
+ *     controller.quorum.bootstrap.servers}
+ * @param clusterId the configured or stored cluster id, or null if the controllers decide it
+ * @param authorizer the authorizer config, or null if all requests are allowed
+ * @param zooKeeper the embedded ZooKeeper member, or null on a broker-only node
+ * @param broker the broker, or null on a controller-only node
+ * @param report the warnings to log at startup
+ */
+public record KraftConfig(
+    KraftProperties node,
+    KraftDirectories directories,
+    List<QuorumVoter> voters,
+    @Nullable String clusterId,
+    @Nullable AuthorizerSettings authorizer,
+    @Nullable ZooCfg zooKeeper,
+    @Nullable BrokerConfig broker,
+    KeyReport report) {
+  private static final String CLUSTER_ID_VARIABLE = "CLUSTER_ID";
+  private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
+
+  /**
+   * Parses the entries of a KRaft-style server.properties, without regard to {@code CLUSTER_ID}.
+   *
+   * @throws ConfigException with a one-line message that names the key or directory
+   */
+  public static KraftConfig of(Map<String, String> entries) {
+    return of(BrokerProperties.of(entries), Map.of());
+  }
+
+  /**
+   * Translates and validates a KRaft-style config. Reads the data directories but writes nothing.
+   *
+   * @param environment the process's environment variables, for {@code CLUSTER_ID}
+   * @throws ConfigException with a one-line message that names the key or directory
+   */
+  public static KraftConfig of(Settings settings, Map<String, String> environment) {
+    KraftProperties node = KraftProperties.of(settings);
+    KraftDirectories directories = KraftDirectories.inspect(node);
+    List<QuorumVoter> voters = voters(node, directories);
+    KraftTranslator translator = new KraftTranslator(settings, node, voters);
+    BrokerConfig broker = translator.broker();
+    KraftConfig config =
+        new KraftConfig(
+            node,
+            directories,
+            voters,
+            clusterId(settings, environment, directories),
+            broker.authorizer(),
+            node.isController()
+                ? translator.zooKeeper(directories.ensembleDir(), broker.zooKeeper())
+                : null,
+            node.isBroker() ? broker : null,
+            translator.report(broker));
+    if (!config.isOnlyController()) {
+      config.checkLoginToControllers();
+    } else if (directories.metadataId() != null && !directories.hasEnsembleData()) {
+      throw new ConfigException(
+          "This node has been part of a cluster, but the cluster's metadata is missing from "
+              + directories.ensembleDir()
+              + ". Check metadata.log.dir and the order of log.dirs, or restore the directory. To"
+              + " create a new cluster, empty all of the node's directories");
+    }
+    return config;
+  }
+
+  private static List<QuorumVoter> voters(KraftProperties node, KraftDirectories directories) {
+    List<QuorumVoter> stored = directories.voters();
+    if (!node.isController()) {
+      return node.voters();
+    }
+    if (!node.voters().isEmpty()) {
+      List<Integer> ids = QuorumVoter.ids(node.voters());
+      // New voters could form a majority among themselves and elect a leader that has no metadata.
+      if (!stored.isEmpty() && !QuorumVoter.ids(stored).equals(ids)) {
+        throw new ConfigException(
+            "%s has the ids %s, but the data in %s belongs to a quorum of %s. Voters cannot be added or removed: restore the key, and add further nodes with process.roles=broker"
+                .formatted(
+                    KraftProperties.VOTERS, ids, node.metadataDir(), QuorumVoter.ids(stored)));
+      }
+      return node.voters();
+    }
+    if (stored.size() > 1) {
+      return stored;
+    }
+    if (stored.size() == 1 || isOwnBootstrapServer(node)) {
+      return List.of(node.self());
+    }
+    throw new ConfigException(
+        "%s is not set, and %s does not name only this node. A controller cannot join a running quorum: list all controllers in %s, or run kafka-storage.sh format with --standalone or --initial-controllers"
+            .formatted(
+                KraftProperties.VOTERS, KraftProperties.BOOTSTRAP_SERVERS, KraftProperties.VOTERS));
+  }
+
+  /** Returns whether this controller is the only bootstrap server, so that it has no peers. */
+  private static boolean isOwnBootstrapServer(KraftProperties node) {
+    if (node.bootstrapServers().size() != 1) {
+      return false;
+    }
+    HostPort server = node.bootstrapServers().get(0);
+    HostPort own = node.self().address();
+    return server.port() == own.port()
+        && (server.host().equals(own.host()) || LOOPBACK_NAMES.contains(server.host()));
+  }
+
+  private static @Nullable String clusterId(
+      Settings settings, Map<String, String> environment, KraftDirectories directories) {
+    String source = KraftTranslator.CLUSTER_ID;
+    String configured = settings.originals().getOrDefault(source, "").trim();
+    if (configured.isEmpty()) {
+      source = CLUSTER_ID_VARIABLE;
+      configured = environment.getOrDefault(source, "").trim();
+    }
+    String stored = directories.clusterId();
+    if (configured.isEmpty()) {
+      return stored;
+    }
+    KraftMetaProperties.checkClusterId(source, configured);
+    if (stored != null && !stored.equals(configured)) {
+      throw new ConfigException(
+          "%s is %s, but the data in %s belongs to cluster %s. Set %s=%s, or use empty directories"
+              .formatted(source, configured, directories.metadataDir(), stored, source, stored));
+    }
+    return configured;
+  }
+
+  /** Rejects a config with which the controllers are certain to refuse this node. */
+  private void checkLoginToControllers() {
+    String listener = node.listeners().names().get(0);
+    ListenerSecurity security = node.listeners().asListenerSettings().security(listener);
+    ListenerSecurity.Sasl sasl = security.sasl();
+    TlsSettings tls = security.tls();
+    if (sasl != null && !sasl.mechanisms().contains(sasl.ofBrokers())) {
+      throw new ConfigException(
+          "sasl.mechanism.controller.protocol is %s, but listener %s enables only %s. Set it to one of these"
+              .formatted(sasl.ofBrokers(), listener, sasl.mechanisms()));
+    }
+    boolean anonymous =
+        sasl == null
+            && (tls == null || tls.clientCertificates() == TlsSettings.ClientCertificates.NONE);
+    if (node.isController()
+        && anonymous
+        && authorizer != null
+        && !authorizer.superUsers().contains("User:ANONYMOUS")) {
+      throw new ConfigException(
+          "authorizer.class.name is set, so the controllers must be super users, but listener "
+              + listener
+              + " authenticates nobody. Secure it with SASL or ssl.client.auth=required and add the"
+              + " nodes' principals to super.users, or add User:ANONYMOUS");
+    }
+  }
+
+  /** Returns whether this node is the quorum's only voter, and so connects to no controller. */
+  public boolean isOnlyController() {
+    return node.isController() && voters.size() == 1;
+  }
+
+  /** Returns the addresses of the controllers. */
+  public List<HostPort> controllers() {
+    return KraftTranslator.controllers(node, voters);
+  }
+
+  /** Returns the voter that has the given server id in the embedded ensemble. */
+  public QuorumVoter voterOf(long serverId) {
+    return voters.get((int) serverId - KraftTranslator.FIRST_SERVER_ID);
+  }
+}

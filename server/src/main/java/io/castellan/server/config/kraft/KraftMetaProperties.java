@@ -1,0 +1,137 @@
+package io.castellan.server.config.kraft;
+
+import io.castellan.server.config.ConfigException;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code meta.properties} of a directory, as a node with a KRaft-style config sees it.
+ *
+ * <p>Its version tells who owns the directory: 0 is a broker in ZooKeeper mode, 1 is Apache Kafka
+ * in KRaft mode, and {@value #VERSION} is Castellan with a KRaft-style config. Apache Kafka cannot
+ * parse that version, so it refuses the directory and does not delete its partitions as strays.
+ *
+ * @param entries all keys of the file
+ */
+public record KraftMetaProperties(Map<String, String> entries) {
+  public static final String FILE = "meta.properties";
+  public static final String VERSION = "castellan-1";
+
+  /** The contents of a directory that has no such file. */
+  public static final KraftMetaProperties NONE = new KraftMetaProperties(Map.of());
+
+  private static final String NODE_ID = "node.id";
+  private static final String CLUSTER_ID = "cluster.id";
+  private static final String METADATA_ID = "metadata.id";
+  private static final String VOTERS = "quorum.voters";
+
+  /**
+   * Reads the file, and returns {@link #NONE} if it does not exist.
+   *
+   * @throws IOException if it cannot be read
+   */
+  public static KraftMetaProperties read(Path directory) throws IOException {
+    Properties properties = new Properties();
+    try {
+      properties.load(
+          new StringReader(Files.readString(directory.resolve(FILE), StandardCharsets.ISO_8859_1)));
+    } catch (NoSuchFileException e) {
+      return NONE;
+    } catch (IllegalArgumentException e) {
+      throw new IOException("not a properties file: " + e.getMessage(), e);
+    }
+    Map<String, String> entries = new TreeMap<>();
+    entries.put("version", "");
+    properties.forEach((key, value) -> entries.put(key.toString(), value.toString().trim()));
+    return new KraftMetaProperties(Collections.unmodifiableMap(entries));
+  }
+
+  /**
+   * Checks that a cluster id can be stored. Like Apache Kafka, this accepts ids that are not UUIDs.
+   *
+   * @param source the key, variable or option to name in an error
+   */
+  public static String checkClusterId(String source, String id) {
+    if (!id.matches("[\\x21-\\x7e&&[^\\\\\"']]{1,255}")) {
+      throw new ConfigException(
+          source
+              + " is not a valid cluster id: it must have 1 to 255 ASCII characters, without spaces,"
+              + " quotes or backslashes. Generate one with kafka-storage.sh random-uuid");
+    }
+    return id;
+  }
+
+  public boolean exists() {
+    return !entries.isEmpty();
+  }
+
+  /** Returns the file's version, which is empty if the file is missing or has none. */
+  public String version() {
+    return entries.getOrDefault("version", "");
+  }
+
+  /** Returns the id of the node that owns the directory, as written. */
+  public @Nullable String nodeId() {
+    return entries.getOrDefault(NODE_ID, entries.get("broker.id"));
+  }
+
+  public @Nullable String clusterId() {
+    return entries.get(CLUSTER_ID);
+  }
+
+  /**
+   * Returns the random id that the cluster's metadata got when it was created, or null if the node
+   * has not joined a cluster yet. The cluster id cannot serve this purpose, because {@code
+   * CLUSTER_ID} gives the same one to a cluster that is created again after losing its metadata.
+   */
+  public @Nullable String metadataId() {
+    return entries.get(METADATA_ID);
+  }
+
+  /** Returns the voters of this controller's quorum; empty on a broker-only node. */
+  public List<QuorumVoter> voters() {
+    String text = entries.get(VOTERS);
+    return text == null
+        ? List.of()
+        : QuorumVoter.parseList(FILE + ": " + VOTERS, List.of(text.split(",", -1)));
+  }
+
+  /**
+   * Returns a copy that belongs to the given node and keeps the keys that the broker has added.
+   *
+   * @param metadataId null if the directory is only being formatted
+   */
+  public KraftMetaProperties ownedBy(
+      int nodeId, String clusterId, @Nullable String metadataId, List<QuorumVoter> voters) {
+    Map<String, String> updated = new TreeMap<>(entries);
+    updated.put("version", VERSION);
+    updated.put(NODE_ID, Integer.toString(nodeId));
+    updated.put(CLUSTER_ID, clusterId);
+    if (metadataId != null) {
+      updated.put(METADATA_ID, metadataId);
+    }
+    if (!voters.isEmpty()) {
+      updated.put(
+          VOTERS, voters.stream().map(QuorumVoter::toString).collect(Collectors.joining(",")));
+    }
+    return new KraftMetaProperties(Collections.unmodifiableMap(updated));
+  }
+
+  /** Returns the contents of the file. */
+  public String text() {
+    StringBuilder text = new StringBuilder();
+    entries.forEach((key, value) -> text.append(key).append('=').append(value).append('\n'));
+    return text.toString();
+  }
+}

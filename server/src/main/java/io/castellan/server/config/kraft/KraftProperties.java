@@ -1,0 +1,140 @@
+package io.castellan.server.config.kraft;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ControllerListenerSettings;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.LogSettings;
+import io.castellan.server.config.Settings;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * The keys of a KRaft-style server.properties that define the node's place in the cluster,
+ * validated by Apache Kafka's rules and without regard to the data on disk.
+ *
+ * @param voters {@code controller.quorum.voters} sorted by id; empty if the key is not set
+ * @param bootstrapServers {@code controller.quorum.bootstrap.servers}
+ * @param directories the absolute paths of all data directories, the metadata directory first
+ */
+public record KraftProperties(
+    int nodeId,
+    boolean isBroker,
+    boolean isController,
+    List<QuorumVoter> voters,
+    List<HostPort> bootstrapServers,
+    ControllerListenerSettings listeners,
+    List<Path> directories) {
+  static final String VOTERS = "controller.quorum.voters";
+  static final String BOOTSTRAP_SERVERS = "controller.quorum.bootstrap.servers";
+
+  /**
+   * Reads the keys.
+   *
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static KraftProperties of(Settings settings) {
+    int nodeId = settings.getInt("node.id");
+    if (nodeId < 0) {
+      throw new ConfigException(
+          "node.id is not set or is negative, but process.roles requires it. Give each node its own"
+              + " id of at least 0");
+    }
+    if (settings.getBoolean("zookeeper.metadata.migration.enable")) {
+      throw new ConfigException(
+          "zookeeper.metadata.migration.enable is true, but Castellan has no KRaft metadata log to"
+              + " migrate to. Keep the brokers in ZooKeeper mode");
+    }
+    List<String> roles = settings.getList("process.roles");
+    KraftProperties node =
+        new KraftProperties(
+            nodeId,
+            roles.contains("broker"),
+            roles.contains("controller"),
+            QuorumVoter.parseList(VOTERS, settings.getList(VOTERS)),
+            settings.getList(BOOTSTRAP_SERVERS).stream()
+                .map(server -> HostPort.parse(BOOTSTRAP_SERVERS, server, 0))
+                .toList(),
+            ControllerListenerSettings.of(settings),
+            directories(settings));
+    node.checkQuorum();
+    node.checkListeners(settings);
+    return node;
+  }
+
+  private static List<Path> directories(Settings settings) {
+    Set<Path> directories = new LinkedHashSet<>();
+    String metadataDir = settings.getString("metadata.log.dir");
+    if (metadataDir != null && !metadataDir.isEmpty()) {
+      directories.add(Path.of(metadataDir).toAbsolutePath().normalize());
+    }
+    boolean onlyMetadata =
+        !directories.isEmpty()
+            && !settings.getList("process.roles").contains("broker")
+            && !settings.isSet("log.dirs")
+            && !settings.isSet("log.dir");
+    if (!onlyMetadata) {
+      LogSettings.dirs(settings).forEach(dir -> directories.add(dir.toAbsolutePath().normalize()));
+    }
+    return List.copyOf(directories);
+  }
+
+  private void checkQuorum() {
+    if (voters.isEmpty() && bootstrapServers.isEmpty() && !isController) {
+      throw new ConfigException(
+          VOTERS
+              + " is not set. List the controllers in it, as in 1@host1:9093,2@host2:9093,3@host3:9093");
+    }
+    if (!voters.isEmpty() && QuorumVoter.ids(voters).contains(nodeId) != isController) {
+      throw new ConfigException(
+          isController
+              ? "%s has the ids %s, but not this controller's node.id %d. Add this node, or set process.roles=broker"
+                  .formatted(VOTERS, QuorumVoter.ids(voters), nodeId)
+              : "%s contains node.id %d, but process.roles does not contain controller. Give this broker another id"
+                  .formatted(VOTERS, nodeId));
+    }
+  }
+
+  private void checkListeners(Settings settings) {
+    String first = listeners.names().get(0);
+    if (isController && listeners.bound().stream().noneMatch(e -> e.name().equals(first))) {
+      throw new ConfigException(
+          "listeners has no entry for the controller listener %s. Add one, such as %s://:9093"
+              .formatted(first, first));
+    }
+    if (!isController && !listeners.bound().isEmpty()) {
+      throw new ConfigException(
+          "listeners contains the controller listener %s, but process.roles does not contain controller. Remove the listener"
+              .formatted(listeners.bound().get(0).name()));
+    }
+    List<Endpoint> ofBroker = listeners.brokerEndpoints(settings, "listeners");
+    if (ofBroker.isEmpty() == isBroker) {
+      throw new ConfigException(
+          isBroker
+              ? "listeners has only controller listeners, but process.roles contains broker. Add a"
+                  + " listener for clients, such as PLAINTEXT://:9092"
+              : "listeners contains %s, which is not in controller.listener.names, but process.roles does not contain broker. Remove the listener"
+                  .formatted(ofBroker.get(0).name()));
+    }
+  }
+
+  /** Returns {@code metadata.log.dir}, or the first log directory. */
+  public Path metadataDir() {
+    return directories.get(0);
+  }
+
+  /** Returns this controller as a voter, at the advertised address of its first listener. */
+  public QuorumVoter self() {
+    Endpoint endpoint =
+        Stream.concat(listeners.advertised().stream(), listeners.bound().stream())
+            .filter(candidate -> candidate.name().equals(listeners.names().get(0)))
+            .findFirst()
+            .orElseThrow();
+    boolean wildcard = Set.of("", "0.0.0.0", "::").contains(endpoint.host());
+    return new QuorumVoter(
+        nodeId, new HostPort(wildcard ? "localhost" : endpoint.host(), endpoint.port()));
+  }
+}

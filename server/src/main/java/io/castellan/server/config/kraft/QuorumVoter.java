@@ -1,0 +1,63 @@
+package io.castellan.server.config.kraft;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A controller of the metadata quorum, written {@code id@host:port}.
+ *
+ * @param id the controller's {@code node.id}
+ * @param address the address of its controller listener
+ */
+public record QuorumVoter(int id, HostPort address) {
+  /**
+   * Parses voters and sorts them by id.
+   *
+   * @param key the config key or option to name in an error
+   * @throws ConfigException if an entry is malformed, or an id or address occurs twice
+   */
+  public static List<QuorumVoter> parseList(String key, List<String> texts) {
+    Map<Integer, QuorumVoter> byId = new TreeMap<>();
+    for (String text : texts) {
+      QuorumVoter voter = parse(key, text.trim());
+      for (QuorumVoter other : byId.values()) {
+        if (other.id == voter.id || other.address.equals(voter.address)) {
+          throw new ConfigException(
+              key
+                  + ": "
+                  + other
+                  + " and "
+                  + voter
+                  + " conflict. Give each controller its own id and address");
+        }
+      }
+      byId.put(voter.id, voter);
+    }
+    return List.copyOf(byId.values());
+  }
+
+  private static QuorumVoter parse(String key, String text) {
+    if (!text.matches("\\d{1,10}@[^@/\\s]+:\\d+")
+        || Long.parseLong(text.substring(0, text.indexOf('@'))) > Integer.MAX_VALUE) {
+      throw new ConfigException(
+          key + ": " + text + " is not in the format id@host:port, such as 1@localhost:9093");
+    }
+    int at = text.indexOf('@');
+    return new QuorumVoter(
+        Integer.parseInt(text.substring(0, at)), HostPort.parse(key, text.substring(at + 1), 0));
+  }
+
+  /** Returns the ids of the voters. */
+  public static List<Integer> ids(List<QuorumVoter> voters) {
+    return voters.stream().map(QuorumVoter::id).toList();
+  }
+
+  /** Returns {@code id@host:port}. */
+  @Override
+  public String toString() {
+    return id + "@" + address;
+  }
+}

@@ -1,0 +1,21 @@
+package io.castellan.server.kafka.handler.metadata;
+
+import io.castellan.kafka.protocol.message.DescribeQuorum;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Reports the state of the controllers of a cluster with a KRaft-style config. Thread-safe. */
+public interface MetadataQuorumSource {
+  /**
+   * The state of the quorum.
+   *
+   * @param partition the leader and the voters, without observers
+   * @param nodes the addresses of the voters
+   */
+  record QuorumState(
+      DescribeQuorum.Response.Partition partition, List<DescribeQuorum.Response.Node> nodes) {}
+
+  /** Returns the state as the quorum's leader sees it, or nothing if no leader can be reached. */
+  CompletableFuture<Optional<QuorumState>> describe();
+}

@@ -1,0 +1,44 @@
+package io.castellan.server.kraft;
+
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.config.kraft.QuorumVoter;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node knows about its cluster. A value that it does not know yet is empty.
+ *
+ * @param metadataId see {@code KraftMetaProperties.metadataId}
+ * @param voterIds the node ids of the voters, from which the ZooKeeper server ids are derived;
+ *     empty on a broker-only node
+ */
+record ClusterIdentity(String clusterId, String metadataId, String voterIds) {
+  static ClusterIdentity of(KraftConfig config) {
+    return new ClusterIdentity(
+        Objects.requireNonNullElse(config.clusterId(), ""),
+        Objects.requireNonNullElse(config.directories().metadataId(), ""),
+        config.node().isController() ? QuorumVoter.ids(config.voters()).toString() : "");
+  }
+
+  /** Returns why a node does not belong to this controller's cluster, or null if it may. */
+  @Nullable String conflictWith(ClusterIdentity node) {
+    if (differ(clusterId, node.clusterId)) {
+      return "the node has the cluster id %s, but the controller has %s. Use the same CLUSTER_ID, or the same id in kafka-storage.sh format, for all nodes"
+          .formatted(node.clusterId, clusterId);
+    }
+    if (differ(metadataId, node.metadataId)) {
+      return "the node's data belongs to another cluster with the same id, as happens if the"
+          + " controllers have lost their metadata and created it again. Restore the controllers'"
+          + " directories, or empty the node's directories";
+    }
+    if (differ(voterIds, node.voterIds)) {
+      return "the node has the voters %s, but the controller has %s. Use the same controller.quorum.voters on all nodes"
+          .formatted(node.voterIds, voterIds);
+    }
+    return null;
+  }
+
+  private static boolean differ(String first, String second) {
+    return !first.isEmpty() && !second.isEmpty() && !first.equals(second);
+  }
+}

@@ -1,0 +1,175 @@
+package io.castellan.server.kraft;
+
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
+import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.ServerSocketListener;
+import io.castellan.server.net.SharedPort;
+import io.castellan.server.zk.ZooKeeperServer;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.netty.channel.ChannelHandler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's part in the metadata quorum: on a controller, the embedded ZooKeeper server and the
+ * controller listeners; on every node, the connections to the controllers.
+ *
+ * <p>One thread starts it, and the same or another thread closes it later.
+ */
+public final class MetadataQuorum implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(MetadataQuorum.class);
+
+  private final KraftConfig config;
+  private final Codecs codecs = Codecs.interpreted();
+  private final ControllerScramUsers scramUsers;
+  private final ControllerListenerSecurity security;
+  private final ControllerConnector connector;
+
+  /** The bound ports. Closed first, so that no request reaches a closed component. */
+  private final ReverseOrderResourceCloser ports = new ReverseOrderResourceCloser();
+
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private volatile ClusterIdentity identity;
+  private @Nullable ZooKeeperServer server;
+  private @Nullable QuorumDescriber describer;
+
+  private MetadataQuorum(KraftConfig config) throws IOException {
+    this.config = config;
+    this.identity = ClusterIdentity.of(config);
+    this.scramUsers = new ControllerScramUsers(config.directories());
+    this.security =
+        new ControllerListenerSecurity(config.node().listeners(), scramUsers::configOf, codecs);
+    this.connector =
+        new ControllerConnector(
+            config.isOnlyController() ? ChannelSecurityInitializer.NONE : security.connecting(),
+            () -> identity,
+            config.controllers().size());
+  }
+
+  /**
+   * Starts the controller, if the node has that role, and waits until the node has joined its
+   * cluster. The wait lasts until a majority of the controllers is running.
+   *
+   * @param onFailure called if the embedded ZooKeeper server fails; the process should exit
+   * @throws ConfigException if a key store or JAAS config is invalid, or the controllers reject the
+   *     node
+   * @throws IOException if a port cannot be bound
+   */
+  public static MetadataQuorum start(KraftConfig config, BiConsumer<Lane, Throwable> onFailure)
+      throws IOException, InterruptedException {
+    MetadataQuorum quorum = new MetadataQuorum(config);
+    try {
+      quorum.startComponents(onFailure);
+      return quorum;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      quorum.close();
+      throw e;
+    }
+  }
+
+  private void startComponents(BiConsumer<Lane, Throwable> onFailure)
+      throws IOException, InterruptedException {
+    NettyTransport transport = resources.add(NettyTransport.open("controller-io", 1));
+    ControllerListener listener =
+        new ControllerListener(() -> identity, config.authorizer(), codecs);
+    List<ServerSocketListener> sockets = new ArrayList<>();
+    // Bind before opening the data, because a process that holds the port may still be writing it.
+    for (Endpoint endpoint : config.node().listeners().bound()) {
+      sockets.add(
+          ports.add(listener.bind(transport, endpoint, security.accepting(endpoint.name()))));
+    }
+    ZooCfg zooKeeper = config.zooKeeper();
+    if (zooKeeper != null) {
+      log.info(
+          "Starting the controller as an embedded ZooKeeper server nodeId={} voters={} dataDir={}",
+          config.node().nodeId(),
+          config.voters(),
+          zooKeeper.disk().dataDir());
+      KraftStorage.createEnsembleDir(config.directories());
+      server =
+          resources.add(
+              ZooKeeperServer.start(
+                  zooKeeper, transport, sharedPort(listener), Clock.SYSTEM, onFailure));
+      scramUsers.setTreeSource(server::dataTree);
+    }
+    describer =
+        new QuorumDescriber(
+            config,
+            server,
+            transport.withSecurity(connector.connecting(ControllerHello.DESCRIBE_QUORUM)),
+            codecs);
+    listener.serve(ControllerHello.DESCRIBE_QUORUM, describer.service());
+    sockets.forEach(ServerSocketListener::accept);
+
+    try (ClusterBootstrap bootstrap =
+        new ClusterBootstrap(config, zkServers(transport), connector.rejectedByMajority())) {
+      identity = bootstrap.join(identity);
+    }
+    KraftStorage.recordCluster(config, identity);
+    log.info(
+        "Joined the metadata quorum nodeId={} cluster={}",
+        config.node().nodeId(),
+        identity.clusterId());
+  }
+
+  private SharedPort sharedPort(ControllerListener listener) {
+    return new SharedPort() {
+      @Override
+      public void serve(Protocol protocol, ChannelHandler initializer) {
+        listener.serve(protocol.name(), initializer);
+      }
+
+      @Override
+      public ChannelSecurityInitializer connecting(Protocol protocol) {
+        return connector.connecting(protocol.name());
+      }
+    };
+  }
+
+  /**
+   * Returns the servers for the broker's ZooKeeper session, reached through the given transport.
+   */
+  public ZkClientConnectionConfig zkServers(NettyTransport transport) {
+    if (server != null && config.isOnlyController()) {
+      return ZkClientConnectionConfig.inProcess(server.localEventLoops(), server.localAddress());
+    }
+    return ZkClientConnectionConfig.tcp(
+        transport.withSecurity(connector.connecting(SharedPort.Protocol.CLIENT.name())),
+        config.controllers().stream()
+            .map(address -> InetSocketAddress.createUnresolved(address.host(), address.port()))
+            .toList());
+  }
+
+  /** Returns the source of the broker's DescribeQuorum responses. */
+  public MetadataQuorumSource describer() {
+    return Objects.requireNonNull(describer, "The metadata quorum has not started");
+  }
+
+  /** Returns the embedded ZooKeeper server, or null on a broker-only node. */
+  public @Nullable ZooKeeperServer server() {
+    return server;
+  }
+
+  @Override
+  public void close() {
+    ports.close();
+    resources.close();
+  }
+}

@@ -1,0 +1,251 @@
+package io.castellan.server.kraft;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeQuorum.Response;
+import io.castellan.kafka.protocol.message.DescribeQuorum.Response.ReplicaState;
+import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.config.kraft.QuorumVoter;
+import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.OffloadingDnsResolver;
+import io.castellan.server.zk.LeaderStatus;
+import io.castellan.server.zk.ZooKeeperServer;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.SimpleChannelInboundHandler;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes the embedded ensemble in the terms of DescribeQuorum, with zxids as offsets.
+ *
+ * <p>Only the leader knows its followers' positions. Any other node sends a request to all
+ * controllers: the leader responds, and the others close the connection. Thread-safe.
+ */
+final class QuorumDescriber implements MetadataQuorumSource {
+  private static final int TIMEOUT_SECONDS = 10;
+  private static final int MAX_RESPONSE_BYTES = 1 << 20;
+
+  /** The DescribeQuorum version in which the leader encodes its response. */
+  private static final int RESPONSE_VERSION = 2;
+
+  private final KraftConfig config;
+  private final @Nullable ZooKeeperServer localServer;
+  private final NettyTransport transport;
+  private final Codecs codecs;
+
+  /** The latest request. Callers share one that is in flight, which bounds the connections. */
+  private final AtomicReference<CompletableFuture<Optional<QuorumState>>> latest =
+      new AtomicReference<>(CompletableFuture.completedFuture(Optional.empty()));
+
+  /**
+   * Creates the describer.
+   *
+   * @param localServer null on a broker-only node
+   * @param transport connects to the controllers' {@link ControllerHello#DESCRIBE_QUORUM} service
+   */
+  QuorumDescriber(
+      KraftConfig config,
+      @Nullable ZooKeeperServer localServer,
+      NettyTransport transport,
+      Codecs codecs) {
+    this.config = config;
+    this.localServer = localServer;
+    this.transport = transport;
+    this.codecs = codecs;
+  }
+
+  @Override
+  public CompletableFuture<Optional<QuorumState>> describe() {
+    CompletableFuture<Optional<QuorumState>> result = new CompletableFuture<>();
+    CompletableFuture<Optional<QuorumState>> shared =
+        latest.updateAndGet(previous -> previous.isDone() ? result : previous);
+    if (shared == result) {
+      var timeout =
+          transport
+              .eventLoops()
+              .schedule(() -> result.complete(Optional.empty()), TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      var unused = result.thenRun(() -> timeout.cancel(false));
+      var unusedToo =
+          describeIfLeader()
+              .thenAccept(
+                  local -> {
+                    if (local.isPresent()) {
+                      result.complete(local);
+                    } else {
+                      requestFromControllers(result);
+                    }
+                  });
+    }
+    return shared;
+  }
+
+  private CompletableFuture<Optional<QuorumState>> describeIfLeader() {
+    return localServer == null
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : localServer.leaderStatus().thenApply(status -> status.map(this::toQuorumState));
+  }
+
+  private QuorumState toQuorumState(LeaderStatus leader) {
+    long nowMs = Clock.SYSTEM.wallClockMs();
+    int leaderId = config.node().nodeId();
+    Map<Integer, ReplicaState> known = new HashMap<>();
+    known.put(leaderId, new ReplicaState(leaderId, Uuid.ZERO, leader.proposedZxid(), nowMs, nowMs));
+    for (LeaderStatus.Learner learner : leader.learners()) {
+      int id = config.voterOf(learner.serverId()).id();
+      long heardMs = nowMs - learner.silentMs();
+      long caughtUpMs = learner.lastZxid() >= leader.committedZxid() ? heardMs : -1;
+      known.put(id, new ReplicaState(id, Uuid.ZERO, learner.lastZxid(), heardMs, caughtUpMs));
+    }
+    List<ReplicaState> voters = new ArrayList<>();
+    List<Response.Node> nodes = new ArrayList<>();
+    String listener = config.node().listeners().names().get(0);
+    for (QuorumVoter voter : config.voters()) {
+      voters.add(
+          known.getOrDefault(voter.id(), new ReplicaState(voter.id(), Uuid.ZERO, -1, -1, -1)));
+      HostPort address = voter.address();
+      nodes.add(
+          new Response.Node(
+              voter.id(),
+              List.of(new Response.Listener(listener, address.host(), address.port()))));
+    }
+    return new QuorumState(
+        new Response.Partition(
+            0,
+            ErrorCode.NONE.code(),
+            null,
+            leaderId,
+            (int) leader.epoch(),
+            leader.committedZxid(),
+            voters,
+            List.of()),
+        nodes);
+  }
+
+  private void requestFromControllers(CompletableFuture<Optional<QuorumState>> result) {
+    AtomicInteger open = new AtomicInteger(config.controllers().size());
+    for (HostPort controller : config.controllers()) {
+      InetSocketAddress address =
+          InetSocketAddress.createUnresolved(controller.host(), controller.port());
+      Channel channel =
+          new Bootstrap()
+              .group(transport.eventLoops())
+              .channel(transport.clientChannel())
+              .resolver(OffloadingDnsResolver.INSTANCE)
+              .handler(
+                  new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel created) {
+                      transport.security().onConnecting(created, address);
+                      created
+                          .pipeline()
+                          .addLast(
+                              new KafkaFrameDecoder(MAX_RESPONSE_BYTES), new Requester(result));
+                    }
+                  })
+              .connect(address)
+              .channel();
+      channel
+          .closeFuture()
+          .addListener(
+              closed -> {
+                if (open.decrementAndGet() == 0) {
+                  result.complete(Optional.empty());
+                }
+              });
+      var unused = result.thenRun(channel::close);
+    }
+  }
+
+  /** Returns the initializer for other nodes' requests. */
+  ChannelHandler service() {
+    return new ChannelInitializer<Channel>() {
+      @Override
+      protected void initChannel(Channel channel) {
+        channel.pipeline().addLast(new Responder());
+      }
+    };
+  }
+
+  private Codec<Response> codec() {
+    return codecs.of(Response.class, RESPONSE_VERSION);
+  }
+
+  /** Sends the request, which is a single byte, and reads the leader's response. */
+  private final class Requester extends SimpleChannelInboundHandler<ByteBuf> {
+    private final CompletableFuture<Optional<QuorumState>> result;
+
+    Requester(CompletableFuture<Optional<QuorumState>> result) {
+      this.result = result;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+      context.writeAndFlush(context.alloc().buffer().writeByte(RESPONSE_VERSION));
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
+      Response response = codec().read(frame);
+      result.complete(
+          Optional.of(
+              new QuorumState(response.topics().get(0).partitions().get(0), response.nodes())));
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      context.close();
+    }
+  }
+
+  /** Responds to one request if this node is the leader, and closes the connection. */
+  private final class Responder extends SimpleChannelInboundHandler<ByteBuf> {
+    private boolean requested;
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, ByteBuf request) {
+      if (!requested) {
+        requested = true;
+        var unused =
+            describeIfLeader()
+                .thenAccept(
+                    state -> state.ifPresentOrElse(s -> respond(context, s), context::close));
+      }
+    }
+
+    private void respond(ChannelHandlerContext context, QuorumState state) {
+      Response.Topic topic = new Response.Topic("", List.of(state.partition()));
+      ByteBuf frame = context.alloc().buffer().writeInt(0);
+      codec()
+          .write(new Response(ErrorCode.NONE.code(), null, List.of(topic), state.nodes()), frame);
+      context
+          .writeAndFlush(frame.setInt(0, frame.readableBytes() - Integer.BYTES))
+          .addListener(ChannelFutureListener.CLOSE);
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      context.close();
+    }
+  }
+}

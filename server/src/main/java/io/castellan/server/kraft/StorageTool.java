@@ -1,0 +1,145 @@
+package io.castellan.server.kraft;
+
+import io.castellan.server.config.BrokerProperties;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.kraft.KraftDirectories;
+import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.server.config.kraft.KraftProperties;
+import io.castellan.server.kafka.zk.store.UuidGenerator;
+import io.castellan.server.kraft.StorageToolOptions.Option;
+import io.castellan.server.storage.StorageException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Implements {@code kafka-storage.sh} with the options, output and exit codes of Apache Kafka's
+ * tool, which exits with 1 for every error.
+ */
+public final class StorageTool {
+  private static final int EXIT_FAILURE = 1;
+
+  private static final String USAGE =
+      """
+      usage: kafka-storage.sh random-uuid
+             kafka-storage.sh format -c FILE -t ID [OPTION]...
+             kafka-storage.sh info -c FILE
+
+        random-uuid  Print a new cluster id
+        format       Prepare the directories of a KRaft-style server.properties (optional: the
+                     first start formats empty directories itself)
+        info         Show which of the directories are formatted
+
+        -c, --config FILE               The server.properties
+        -t, --cluster-id ID             The cluster id, the same for all nodes
+        -g, --ignore-formatted          Skip formatted directories instead of failing
+        -S, --add-scram CREDENTIAL      Add a user to the new cluster (repeatable), for example
+                                        'SCRAM-SHA-256=[name=alice,password=alice-secret]'
+        -s, --standalone                Make this controller the only voter
+        -I, --initial-controllers LIST  The voters, as id@host:port:directory-id,...
+        -N, --no-initial-controllers    For brokers, or together with controller.quorum.voters
+        -r, --release-version VERSION   Accepted, without effect
+        -f, --feature NAME=LEVEL        Accepted, without effect
+
+      Exit codes: 0 success, 1 failure.
+      """;
+
+  private StorageTool() {}
+
+  /** Runs a command and returns its exit code. */
+  public static int run(List<String> arguments, PrintStream out, PrintStream err) {
+    if (arguments.isEmpty()) {
+      err.print(USAGE);
+      return EXIT_FAILURE;
+    }
+    try {
+      return run(arguments.get(0), arguments.subList(1, arguments.size()), out, err);
+    } catch (ConfigException | StorageException e) {
+      err.println(e.getMessage());
+    } catch (InvalidPathException e) {
+      err.println("--config: " + ConfigException.describe(e));
+    }
+    return EXIT_FAILURE;
+  }
+
+  private static int run(String command, List<String> arguments, PrintStream out, PrintStream err) {
+    Set<Option> allowed =
+        switch (command) {
+          case "format" -> EnumSet.allOf(Option.class);
+          case "info" -> EnumSet.of(Option.HELP, Option.CONFIG);
+          case "random-uuid", "-h", "--help" -> EnumSet.of(Option.HELP);
+          default ->
+              throw StorageToolOptions.usageError(
+                  "invalid choice: '"
+                      + command
+                      + "' (choose from 'info', 'format', 'random-uuid')");
+        };
+    StorageToolOptions options = new StorageToolOptions(arguments, allowed);
+    if (command.startsWith("-") || options.has(Option.HELP)) {
+      out.print(USAGE);
+    } else if (command.equals("random-uuid")) {
+      out.println(UuidGenerator.next());
+    } else if (command.equals("format")) {
+      new StorageFormatter(load(options), options).format(out, err);
+    } else {
+      return info(load(options), out);
+    }
+    return 0;
+  }
+
+  private static KraftProperties load(StorageToolOptions options) {
+    return BrokerProperties.load(
+        Path.of(options.required(Option.CONFIG)),
+        List.of(),
+        settings -> {
+          if (!BrokerProperties.isKraftStyle(settings)) {
+            throw new ConfigException(
+                "process.roles is not set, so the file is for a broker in ZooKeeper mode, whose"
+                    + " directories need no formatting");
+          }
+          return KraftProperties.of(settings);
+        });
+  }
+
+  private static int info(KraftProperties node, PrintStream out) {
+    List<Path> found = node.directories().stream().filter(Files::isDirectory).sorted().toList();
+    if (!found.isEmpty()) {
+      out.println(found.size() == 1 ? "Found log directory:" : "Found log directories:");
+      found.forEach(directory -> out.println("  " + directory));
+      out.println();
+    }
+    List<String> problems = new ArrayList<>();
+    try {
+      KraftDirectories directories = KraftDirectories.inspect(node);
+      for (Path directory : node.directories()) {
+        if (!found.contains(directory)) {
+          problems.add(
+              directory + (Files.exists(directory) ? " is not a directory" : " does not exist"));
+        } else if (!directories
+            .contents()
+            .getOrDefault(directory, KraftMetaProperties.NONE)
+            .exists()) {
+          problems.add(directory + " is not formatted.");
+        }
+      }
+      directories.contents().values().stream()
+          .filter(KraftMetaProperties::exists)
+          .findFirst()
+          .ifPresent(meta -> out.println("Found metadata: " + meta.entries() + "\n"));
+    } catch (ConfigException e) {
+      problems.add(String.valueOf(e.getMessage()));
+    }
+    if (problems.isEmpty()) {
+      return 0;
+    }
+    out.println(problems.size() == 1 ? "Found problem:" : "Found problems:");
+    problems.forEach(problem -> out.println("  " + problem));
+    out.println();
+    return EXIT_FAILURE;
+  }
+}
