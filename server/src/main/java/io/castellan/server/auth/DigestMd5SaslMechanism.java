@@ -52,13 +52,12 @@ public final class DigestMd5SaslMechanism implements SaslServerMechanism {
 
   @Override
   public SaslServerExchange newExchange() throws SaslException {
-    SaslServer server =
-        Sasl.createSaslServer(
-            NAME, protocol, serverName, null, new ServerCallbackHandler(users, nameMapper));
+    ServerCallbackHandler callbacks = new ServerCallbackHandler(users, nameMapper);
+    SaslServer server = Sasl.createSaslServer(NAME, protocol, serverName, null, callbacks);
     if (server == null) {
       throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }
-    return new JdkSaslServerExchange(server);
+    return new JdkSaslServerExchange(server, () -> callbacks.user);
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.castellan.server.auth;
 
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import javax.security.auth.callback.Callback;
@@ -82,20 +84,26 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
 
   @Override
   public SaslServerExchange newExchange() throws SaslException {
+    AtomicReference<String> client = new AtomicReference<>("");
     SaslServer server =
         subject.doAs(
             () ->
                 Sasl.createSaslServer(
-                    NAME, principal.service(), principal.host(), null, this::handleCallbacks));
+                    NAME,
+                    principal.service(),
+                    principal.host(),
+                    null,
+                    callbacks -> handleCallbacks(callbacks, client::set)));
     if (server == null) {
       throw new SaslException("This JVM does not support the SASL mechanism " + NAME);
     }
-    return new Exchange(new JdkSaslServerExchange(server));
+    return new Exchange(new JdkSaslServerExchange(server, client::get));
   }
 
-  private void handleCallbacks(Callback[] callbacks) {
+  private void handleCallbacks(Callback[] callbacks, Consumer<String> onClientPrincipal) {
     for (Callback callback : callbacks) {
       if (callback instanceof AuthorizeCallback request) {
+        onClientPrincipal.accept(request.getAuthenticationID());
         request.setAuthorized(allowed.test(request.getAuthenticationID()));
         request.setAuthorizedID(nameMapper.apply(request.getAuthenticationID()));
       }
@@ -130,6 +138,11 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
     @Override
     public String authorizationId() {
       return exchange.authorizationId();
+    }
+
+    @Override
+    public String claimedUser() {
+      return exchange.claimedUser();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.castellan.server.auth;
 
+import java.util.function.Supplier;
 import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
@@ -10,8 +11,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class JdkSaslServerExchange implements SaslServerExchange {
   private final SaslServer server;
+  private final Supplier<String> claimedUser;
 
-  JdkSaslServerExchange(SaslServer server) {
+  JdkSaslServerExchange(SaslServer server, Supplier<String> claimedUser) {
+    this.claimedUser = claimedUser;
     this.server = server;
   }
 
@@ -32,6 +35,11 @@ final class JdkSaslServerExchange implements SaslServerExchange {
   @Override
   public String authorizationId() {
     return server.getAuthorizationID();
+  }
+
+  @Override
+  public String claimedUser() {
+    return claimedUser.get();
   }
 
   @Override

@@ -43,6 +43,7 @@ public final class PlainSaslMechanism implements SaslServerMechanism {
 
   private final class Exchange implements SaslServerExchange {
     private String user = "";
+    private String claimedUser = "";
 
     @Override
     public byte[] evaluateResponse(byte[] token) throws SaslException {
@@ -51,6 +52,7 @@ public final class PlainSaslMechanism implements SaslServerMechanism {
         throw new SaslException(
             "Invalid SASL/PLAIN message: a user name and a password are required");
       }
+      claimedUser = parts[1];
       if (!parts[0].isEmpty() && !parts[0].equals(parts[1])) {
         throw new SaslException("The authorization id differs from the user name");
       }
@@ -69,6 +71,11 @@ public final class PlainSaslMechanism implements SaslServerMechanism {
     @Override
     public boolean isComplete() {
       return !user.isEmpty();
+    }
+
+    @Override
+    public String claimedUser() {
+      return claimedUser;
     }
 
     @Override

@@ -1,14 +1,21 @@
 package io.castellan.server.auth;
 
+import java.io.IOException;
 import javax.security.sasl.SaslException;
 
 /**
  * The client side of a SASL mechanism, with which this server authenticates to other servers.
- * Immutable and thread-safe.
+ * Thread-safe.
  */
 public interface SaslClientLogin {
   /** Returns the SASL mechanism name. */
   String mechanism();
+
+  /**
+   * Obtains the credential ahead of the first connection, so that a wrong config is reported at
+   * startup. May block.
+   */
+  default void logIn() throws IOException {}
 
   /**
    * Starts authenticating to one server.
@@ -33,5 +40,13 @@ public interface SaslClientLogin {
      * tokens to send.
      */
     boolean isComplete();
+
+    /**
+     * Returns the remaining lifetime of the credential, or {@code Long.MAX_VALUE} if it does not
+     * limit the session.
+     */
+    default long lifetimeMs() {
+      return Long.MAX_VALUE;
+    }
   }
 }

@@ -20,6 +20,22 @@ public interface SaslServerExchange extends AutoCloseable {
   String authorizationId();
 
   /**
+   * Returns the user name that the client has presented, or an empty string if there is none yet.
+   * The name is not verified and is only for logging a failure.
+   */
+  default String claimedUser() {
+    return "";
+  }
+
+  /**
+   * Returns why the credential was rejected if the last challenge reported an error, otherwise
+   * null. The exchange fails when the client acknowledges that challenge.
+   */
+  default @Nullable String pendingFailure() {
+    return null;
+  }
+
+  /**
    * Returns the remaining lifetime of the client's credential, or {@code Long.MAX_VALUE} if it does
    * not expire.
    */

@@ -60,6 +60,7 @@ public final class ScramSaslMechanism implements SaslServerMechanism {
   private final class Exchange implements SaslServerExchange {
     private final String nonce;
     private String user = "";
+    private String claimedUser = "";
     private String firstMessages = "";
     private String header = "";
     private @Nullable ScramCredential credential;
@@ -87,6 +88,7 @@ public final class ScramSaslMechanism implements SaslServerMechanism {
       }
       Map<String, String> fields = parseFields(parts[2]);
       String name = unescapeUserName(requiredField(fields, "n"));
+      claimedUser = name;
       if (!parts[1].isEmpty() && !parts[1].equals("a=" + fields.get("n"))) {
         throw new SaslException("The authorization id differs from the user name");
       }
@@ -144,6 +146,11 @@ public final class ScramSaslMechanism implements SaslServerMechanism {
     @Override
     public boolean isComplete() {
       return complete;
+    }
+
+    @Override
+    public String claimedUser() {
+      return claimedUser;
     }
 
     @Override

@@ -14,12 +14,14 @@ import java.util.TreeMap;
  * @param advertised the entries of {@code advertised.listeners} with these names
  * @param security the security config by listener name, in which {@link
  *     ListenerSecurity.Sasl#ofBrokers} is {@code sasl.mechanism.controller.protocol}
+ * @param config the whole config, which has the keys of the OAUTHBEARER login
  */
 public record ControllerListenerSettings(
     List<String> names,
     List<Endpoint> bound,
     List<Endpoint> advertised,
-    Map<String, ListenerSecurity> security) {
+    Map<String, ListenerSecurity> security,
+    Settings config) {
   private static final String PROTOCOL_MAP = "listener.security.protocol.map";
 
   /**
@@ -55,7 +57,8 @@ public record ControllerListenerSettings(
         endpoints(settings, "advertised.listeners").stream()
             .filter(endpoint -> names.contains(endpoint.name()))
             .toList(),
-        Map.copyOf(security));
+        Map.copyOf(security),
+        settings);
   }
 
   /**

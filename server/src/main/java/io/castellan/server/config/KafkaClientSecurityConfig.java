@@ -17,16 +17,18 @@ import org.jspecify.annotations.Nullable;
  * @param mechanism the SASL mechanism, or null without SASL
  * @param jaas {@code sasl.jaas.config}, which is secret; null to use the JVM's JAAS file
  * @param kerberosService the service name in the brokers' Kerberos principals, or empty
+ * @param oauthLogin how OAUTHBEARER tokens are obtained; null without an identity provider
  */
 public record KafkaClientSecurityConfig(
     @Nullable TlsSettings tls,
     @Nullable String mechanism,
     @Nullable String jaas,
-    String kerberosService) {
+    String kerberosService,
+    @Nullable OAuthLoginSettings oauthLogin) {
 
   /** Plaintext connections without authentication. */
   public static final KafkaClientSecurityConfig NONE =
-      new KafkaClientSecurityConfig(null, null, null, "");
+      new KafkaClientSecurityConfig(null, null, null, "", null);
 
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
@@ -69,19 +71,30 @@ public record KafkaClientSecurityConfig(
               + " is not a security protocol. Use one of "
               + PROTOCOLS);
     }
+    ListenerConfigView keys = securityKeys(entries);
+    String mechanism =
+        protocol.startsWith("SASL")
+            ? entries.getOrDefault("sasl.mechanism", "GSSAPI").trim()
+            : null;
+    return new KafkaClientSecurityConfig(
+        protocol.endsWith("SSL") ? KafkaTlsConfigReader.of(keys, protocol) : null,
+        mechanism,
+        keys.text("sasl.jaas.config"),
+        keys.textOrEmpty("sasl.kerberos.service.name"),
+        OAuthBearerConfigView.MECHANISM.equals(mechanism) ? OAuthLoginSettings.of(keys) : null);
+  }
+
+  /** Reads the {@code ssl.} keys of a client, such as those among the options of a JAAS module. */
+  public static TlsSettings readTls(Map<String, String> entries) {
+    return KafkaTlsConfigReader.of(securityKeys(entries), "SSL");
+  }
+
+  private static ListenerConfigView securityKeys(Map<String, String> entries) {
     // Clients and brokers have the same ssl.* and sasl.* config keys, so parse them with the
     // broker's key definitions.
     Map<String, String> security = new TreeMap<>(entries);
     security.keySet().removeIf(key -> !key.startsWith("ssl.") && !key.startsWith("sasl."));
-    ListenerConfigView keys =
-        new ListenerConfigView(Settings.of(ConfigTable.broker(), security), "none");
-    return new KafkaClientSecurityConfig(
-        protocol.endsWith("SSL") ? KafkaTlsConfigReader.of(keys, protocol) : null,
-        protocol.startsWith("SASL")
-            ? entries.getOrDefault("sasl.mechanism", "GSSAPI").trim()
-            : null,
-        keys.text("sasl.jaas.config"),
-        keys.textOrEmpty("sasl.kerberos.service.name"));
+    return new ListenerConfigView(Settings.of(ConfigTable.broker(), security), "none");
   }
 
   /** Returns a description that contains no secrets. */

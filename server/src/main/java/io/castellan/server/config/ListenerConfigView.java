@@ -18,14 +18,11 @@ public record ListenerConfigView(Settings settings, String listener) {
   private static final Pattern LISTENER_JAAS_KEY =
       Pattern.compile("listener\\.name\\.[^.]*\\." + Pattern.quote(JAAS));
 
-  /** Keys that can be set per listener and SASL mechanism. */
+  /**
+   * Keys that can be set per listener and SASL mechanism, besides the login and OAUTHBEARER keys.
+   */
   private static final Set<String> PER_MECHANISM_KEYS =
-      Set.of(
-          "connections.max.reauth.ms",
-          JAAS,
-          "sasl.login.callback.handler.class",
-          "sasl.login.class",
-          "sasl.server.callback.handler.class");
+      Set.of("connections.max.reauth.ms", JAAS, "sasl.server.callback.handler.class");
 
   /** Returns whether an unprefixed key can be set per listener. */
   static boolean isPerListenerKey(String key) {
@@ -38,7 +35,11 @@ public record ListenerConfigView(Settings settings, String listener) {
   /** Removes the mechanism prefix, if any, from a listener's key. */
   static String withoutMechanism(String key) {
     String suffix = key.substring(key.indexOf('.') + 1);
-    return PER_MECHANISM_KEYS.contains(suffix) ? suffix : key;
+    boolean perMechanism =
+        PER_MECHANISM_KEYS.contains(suffix)
+            || suffix.startsWith("sasl.login.")
+            || key.startsWith("oauthbearer.sasl.oauthbearer.");
+    return perMechanism ? suffix : key;
   }
 
   /**

@@ -27,6 +27,7 @@ public record ListenerSecurity(
    *     credential
    * @param failureDelayMs delay before responding to a failed authentication
    * @param maxTokenBytes maximum size of a SASL message
+   * @param jwtValidation how signed OAUTHBEARER tokens are validated; null if they are not used
    */
   public record Sasl(
       List<String> mechanisms,
@@ -36,7 +37,30 @@ public record ListenerSecurity(
       String kerberosNames,
       Map<String, Long> maxSessionMs,
       int failureDelayMs,
-      int maxTokenBytes) {
+      int maxTokenBytes,
+      @Nullable JwtValidationSettings jwtValidation) {
+    /** Creates a config without signed OAUTHBEARER tokens. */
+    public Sasl(
+        List<String> mechanisms,
+        String ofBrokers,
+        Map<String, String> jaas,
+        String kerberosService,
+        String kerberosNames,
+        Map<String, Long> maxSessionMs,
+        int failureDelayMs,
+        int maxTokenBytes) {
+      this(
+          mechanisms,
+          ofBrokers,
+          jaas,
+          kerberosService,
+          kerberosNames,
+          maxSessionMs,
+          failureDelayMs,
+          maxTokenBytes,
+          null);
+    }
+
     /** Returns a description that contains no secrets. */
     @Override
     public String toString() {
@@ -67,13 +91,18 @@ public record ListenerSecurity(
     List<String> mechanisms = keys.list("sasl.enabled.mechanisms");
     Map<String, String> jaas = new TreeMap<>();
     Map<String, Long> maxSessionMs = new TreeMap<>();
+    JwtValidationSettings jwtValidation = null;
     for (String mechanism : mechanisms) {
       String mechanismJaas = keys.mechanismOverride(mechanism, "sasl.jaas.config");
       if (mechanismJaas != null) {
         jaas.put(mechanism, mechanismJaas);
       }
       maxSessionMs.put(mechanism, Math.max(0, keys.number(mechanism, "connections.max.reauth.ms")));
-      UnsupportedSaslConfigCheck.reject(keys, mechanism);
+      if (mechanism.equals(OAuthBearerConfigView.MECHANISM)) {
+        jwtValidation = JwtValidationSettings.of(keys);
+      } else {
+        UnsupportedSaslConfigCheck.reject(keys, mechanism);
+      }
     }
     return new Sasl(
         mechanisms,
@@ -83,6 +112,7 @@ public record ListenerSecurity(
         String.join(",", keys.list("sasl.kerberos.principal.to.local.rules")),
         Map.copyOf(maxSessionMs),
         (int) keys.number("connection.failed.authentication.delay.ms"),
-        (int) keys.number("sasl.server.max.receive.size"));
+        (int) keys.number("sasl.server.max.receive.size"),
+        jwtValidation);
   }
 }

@@ -109,6 +109,16 @@ public final class TlsContext {
     return new SslHandler(engine, BlockingTaskThreadPools.cpu());
   }
 
+  /** Returns the JDK context with the current key store and trust store. */
+  public SSLContext sslContext() {
+    return current();
+  }
+
+  /** Returns the protocols, cipher suites and host name check for outgoing connections. */
+  public SSLParameters clientParameters() {
+    return configured(current().getDefaultSSLParameters(), settings.names().ofServers());
+  }
+
   /** Opens a blocking TLS socket. */
   public Socket socket(String host, int port) throws IOException {
     SSLSocket socket = (SSLSocket) current().getSocketFactory().createSocket(host, port);

@@ -5,6 +5,7 @@ import io.castellan.server.auth.GssapiSaslMechanism;
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.KerberosName;
 import io.castellan.server.auth.KerberosShortNamer;
+import io.castellan.server.auth.SaslFailureDescription;
 import io.castellan.server.auth.SaslServerExchange;
 import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.config.ConfigException;
@@ -213,7 +214,9 @@ final class ZkSaslAuthenticator {
         return SaslStepResult.challenge(
             challenge, current.isComplete() ? authenticatedIds(current) : List.of());
       } catch (SaslException | IllegalArgumentException e) {
-        return handleFailure(e, peer);
+        String user = exchange == null ? "" : exchange.claimedUser();
+        return handleFailure(
+            SaslFailureDescription.of(e.getMessage(), mechanism.name(), user), peer);
       }
     }
 
@@ -226,19 +229,17 @@ final class ZkSaslAuthenticator {
       return ids;
     }
 
-    private SaslStepResult handleFailure(Exception e, String peer) {
+    private SaslStepResult handleFailure(String failure, String peer) {
       if (allowFailedClients) {
         log.warn(
             "SASL authentication failed, keeping the connection open because allowSaslFailedClients"
                 + " is set: {} client={}",
-            e.getMessage(),
+            failure,
             peer);
         return SaslStepResult.challenge(null, List.of());
       }
       log.warn(
-          "Closing connection because SASL authentication failed: {} client={}",
-          e.getMessage(),
-          peer);
+          "Closing connection because SASL authentication failed: {} client={}", failure, peer);
       return SaslStepResult.failed(
           required ? KeeperError.SESSION_CLOSED_REQUIRE_SASL_AUTH : KeeperError.AUTH_FAILED);
     }

@@ -110,7 +110,10 @@ class BrokerConfigTest {
         BrokerConfig before = BrokerConfig.of(setting);
         Map<String, String> entries = new TreeMap<>(setting);
         entries.putAll(nonDefaultValue(key));
-        boolean changed = changesConfig(before, entries);
+        boolean changed =
+            changesConfig(before, entries)
+                || (key.name().matches("sasl\\.(oauthbearer|login|server\\.callback)\\..*")
+                    && changesOAuthBearerConfig(key));
         if (changed != (key.effect() == KeyEffect.OBEYED)) {
           mismatches.add(key.name() + " is " + key.effect());
         }
@@ -132,6 +135,34 @@ class BrokerConfigTest {
       return entries.keySet().stream()
           .anyMatch(name -> name.matches("group\\.(consumer|share|streams)\\..*|.*\\.algorithm"));
     }
+  }
+
+  /** Returns whether a key changes, or invalidates, the config of a listener with signed tokens. */
+  private static boolean changesOAuthBearerConfig(ConfigKey key) {
+    String apache = "org.apache.kafka.common.security.oauthbearer.";
+    Map<String, String> entries = new TreeMap<>(MINIMAL);
+    entries.put("sasl.oauthbearer.jwks.endpoint.url", "file:/jwks");
+    entries.put("sasl.oauthbearer.token.endpoint.url", "file:/token");
+    entries.put("sasl.login.callback.handler.class", apache + "OAuthBearerLoginCallbackHandler");
+    List<Object> before = oauthBearerConfig(entries);
+    // The allow.unverified keys matter when they are set explicitly, even to their default.
+    entries.putAll(
+        key.name().contains(".allow.unverified.")
+            ? Map.of(key.name(), "false")
+            : nonDefaultValue(key));
+    try {
+      return !before.equals(oauthBearerConfig(entries));
+    } catch (ConfigException rejected) {
+      return true;
+    }
+  }
+
+  private static List<Object> oauthBearerConfig(Map<String, String> entries) {
+    ListenerConfigView keys =
+        new ListenerConfigView(Settings.of(ConfigTable.broker(), entries), "SASL_SSL");
+    return List.of(
+        Objects.requireNonNull(JwtValidationSettings.of(keys)),
+        Objects.requireNonNull(OAuthLoginSettings.of(keys)));
   }
 
   @Test

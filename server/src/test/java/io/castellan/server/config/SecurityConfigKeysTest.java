@@ -23,6 +23,11 @@ class SecurityConfigKeysTest {
       "authorizer.class.name=kafka.security.authorizer.AclAuthorizer";
   private static final String OAUTH = "sasl.enabled.mechanisms=OAUTHBEARER";
   private static final String APACHE = "org.apache.kafka.common.security.";
+  private static final String JWKS_URL = "sasl.oauthbearer.jwks.endpoint.url";
+  private static final String OAUTH_HANDLER =
+      "listener.name.sasl_ssl.oauthbearer.sasl.server.callback.handler.class="
+          + APACHE
+          + "oauthbearer.";
 
   private static Map<String, String> entries(String defaults, String... lines) {
     Map<String, String> entries = new HashMap<>();
@@ -111,12 +116,11 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void rejectsUnsupportedJwtValidationPropertiesIfOAuthBearerIsEnabled() {
+  void rejectsJwtValidationPropertiesThatCannotBeEnforced() {
     for (String prefix :
         List.of("", "listener.name.sasl_ssl.", "listener.name.sasl_ssl.oauthbearer.")) {
       for (String key :
           List.of(
-              "sasl.oauthbearer.jwks.endpoint.url",
               "sasl.oauthbearer.expected.audience",
               "sasl.oauthbearer.expected.issuer",
               "sasl.oauthbearer.jwt.validator.class",
@@ -125,6 +129,49 @@ class SecurityConfigKeysTest {
         broker("sasl.enabled.mechanisms=PLAIN", prefix + key + "=x");
       }
     }
+  }
+
+  @Test
+  void jwksUrlRequiresSignedTokensWithEveryPrefixAndHandlerName() {
+    for (String prefix :
+        List.of("", "listener.name.sasl_ssl.", "listener.name.sasl_ssl.oauthbearer.")) {
+      String url = prefix + JWKS_URL + "=file:/jwks.json";
+      assertTrue(requiresSignedTokens(broker(OAUTH, url)));
+      assertEquals(new KeyReport(Map.of(), List.of()), broker(OAUTH, url).report());
+      for (String subpackage : List.of("", "secured.")) {
+        String handler = OAUTH_HANDLER + subpackage + "OAuthBearerValidatorCallbackHandler";
+        assertTrue(requiresSignedTokens(broker(OAUTH, url, handler)));
+        assertRejected("Set " + JWKS_URL, () -> broker(OAUTH, handler));
+      }
+      assertRejected("not a valid URL", () -> broker(OAUTH, prefix + JWKS_URL + "=x"));
+      broker("sasl.enabled.mechanisms=PLAIN", prefix + JWKS_URL + "=x");
+    }
+  }
+
+  @Test
+  void listenerMayOptOutOfBrokerWideJwksUrlButNotOfItsOwn() {
+    String url = JWKS_URL + "=file:/jwks.json";
+    String unsecured =
+        OAUTH_HANDLER + "internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
+    assertFalse(requiresSignedTokens(broker(OAUTH, url, unsecured)));
+    assertRejected(
+        "unsigned tokens", () -> broker(OAUTH, "listener.name.sasl_ssl." + url, unsecured));
+  }
+
+  @Test
+  void rejectsJwksUrlThatIsNotInAllowedUrls() {
+    String property = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
+    System.setProperty(property, "file:/a, file:/b");
+    try {
+      broker(OAUTH, JWKS_URL + "=file:/b");
+      assertRejected(property, () -> broker(OAUTH, JWKS_URL + "=file:/c"));
+    } finally {
+      System.clearProperty(property);
+    }
+  }
+
+  private static boolean requiresSignedTokens(BrokerConfig config) {
+    return requireNonNull(config.listeners().security("SASL_SSL").sasl()).jwtValidation() != null;
   }
 
   @Test

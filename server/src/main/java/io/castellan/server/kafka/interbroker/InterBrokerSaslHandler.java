@@ -175,21 +175,23 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
             ? new byte[0]
             : current.evaluateChallenge(response.authBytes().toByteArray());
     if (current.isComplete() && next.length == 0) {
-      finish(context);
+      finish(context, current.lifetimeMs());
     } else {
       sendToken(context, next);
     }
   }
 
-  private void finish(ChannelHandlerContext context) {
+  private void finish(ChannelHandlerContext context, long credentialLifetimeMs) {
     PendingWrite next;
     while ((next = pendingWrites.poll()) != null) {
       context.write(next.message(), next.promise());
     }
     context.flush();
     InterBrokerConnection connection = context.pipeline().get(InterBrokerConnection.class);
-    if (maxSessionMs > 0 && connection != null) {
-      connection.onAuthenticated(maxSessionMs);
+    long sessionMs =
+        maxSessionMs > 0 ? Math.min(maxSessionMs, credentialLifetimeMs) : credentialLifetimeMs;
+    if (sessionMs != Long.MAX_VALUE && connection != null) {
+      connection.onAuthenticated(sessionMs);
     }
     context.pipeline().remove(frameDecoder);
     context.pipeline().remove(this);

@@ -19,6 +19,7 @@ import io.netty.channel.ChannelPipeline;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
@@ -132,8 +133,25 @@ public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapte
 
   private void onAuthenticate(
       ChannelHandlerContext context, RequestHeader header, SaslAuthenticate.Request request) {
+    byte[] clientToken = request.authBytes().toByteArray();
+    CompletionStage<?> prepared = authenticator.prepare(clientToken);
+    if (prepared == null) {
+      authenticate(context, header, clientToken);
+    } else {
+      prepared.whenCompleteAsync(
+          (result, failure) -> authenticate(context, header, clientToken), context.executor());
+    }
+  }
+
+  private void authenticate(
+      ChannelHandlerContext context, RequestHeader header, byte[] clientToken) {
+    if (!authenticator.expectsSaslAuthenticate()) {
+      // A pipelined request ended the exchange while this one was waiting.
+      context.close();
+      return;
+    }
     try {
-      byte[] token = authenticator.evaluateToken(request.authBytes().toByteArray());
+      byte[] token = authenticator.evaluateToken(clientToken);
       respond(
           context,
           header,
@@ -143,7 +161,7 @@ public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapte
     } catch (SaslException e) {
       log.warn(
           "SASL authentication failed: {} listener={} peer={}",
-          e.getMessage(),
+          authenticator.describeFailure(e.getMessage()),
           authenticator.identity().listenerName(),
           authenticator.identity().peer());
       SaslAuthenticate.Response failure =

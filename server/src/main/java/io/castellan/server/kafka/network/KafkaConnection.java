@@ -301,7 +301,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         responses.next().send(OutboundFrame.of(ctx.alloc(), challenge));
       }
     } catch (SaslException e) {
-      closeWithReason("authentication failed: " + e.getMessage());
+      closeWithReason("authentication failed: " + authenticator.describeFailure(e.getMessage()));
     }
   }
 

@@ -2,11 +2,13 @@ package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.auth.SaslFailureDescription;
 import io.castellan.server.auth.SaslServerExchange;
 import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.lane.Clock;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ public final class KafkaConnectionAuthenticator {
   private KafkaConnectionIdentity identity;
   private @Nullable SaslServerMechanism mechanism;
   private @Nullable SaslServerExchange exchange;
+  private String claimedUser = "";
   private boolean reauthenticating;
   private boolean tokenAuthenticated;
   private long expiresMs = Long.MAX_VALUE;
@@ -167,6 +170,25 @@ public final class KafkaConnectionAuthenticator {
   }
 
   /**
+   * Returns a stage that completes when a token should be evaluated, or null if it can be evaluated
+   * now.
+   */
+  public @Nullable CompletionStage<?> prepare(byte[] token) {
+    return mechanism == null ? null : mechanism.prepare(token);
+  }
+
+  /** Returns why the credential was rejected if the last challenge reported an error, or null. */
+  public @Nullable String pendingFailure() {
+    return exchange == null ? null : exchange.pendingFailure();
+  }
+
+  /** Describes a failed authentication for the log, with the mechanism and the claimed user. */
+  public String describeFailure(@Nullable String reason) {
+    return SaslFailureDescription.of(
+        reason, mechanism(), exchange == null ? claimedUser : exchange.claimedUser());
+  }
+
+  /**
    * Evaluates a SASL token from the client.
    *
    * @return the challenge to send, or null if the mechanism has none for its final token
@@ -240,6 +262,7 @@ public final class KafkaConnectionAuthenticator {
   /** Discards the SASL exchange in progress. */
   void close() {
     if (exchange != null) {
+      claimedUser = exchange.claimedUser();
       exchange.close();
       exchange = null;
     }

@@ -34,6 +34,11 @@ public record ListenerSaslConfig(
     return maxMs > 0 ? Math.min(maxMs, exchange.lifetimeMs()) : exchange.lifetimeMs();
   }
 
+  /** Stops the background work of the mechanisms. */
+  public void close() {
+    mechanisms.forEach(SaslServerMechanism::close);
+  }
+
   /** Returns the mechanism with this name, or null. */
   @Nullable SaslServerMechanism find(String name) {
     for (SaslServerMechanism mechanism : mechanisms) {

@@ -4,9 +4,12 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.auth.oauth.OAuthBearerClientLogin;
+import io.castellan.server.auth.oauth.UnsecuredOAuthBearerMechanism;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.config.OAuthLoginSettings;
 import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
@@ -15,6 +18,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -58,12 +62,28 @@ final class BlockingKafkaClient implements AutoCloseable {
     if (mechanism == null) {
       return null;
     }
+    if (mechanism.equals(UnsecuredOAuthBearerMechanism.NAME)) {
+      return oauthBearerLogin(security);
+    }
     SaslClientLogin login =
         InterBrokerLoginFactory.create(
             mechanism, section(security.jaas()), security.kerberosService());
     if (login == null) {
       throw new ConfigException("sasl.jaas.config must contain a username and a password");
     }
+    return login;
+  }
+
+  private static SaslClientLogin oauthBearerLogin(KafkaClientSecurityConfig security)
+      throws IOException {
+    SaslClientLogin login =
+        OAuthBearerClientLogin.create(
+            security.oauthLogin(), section(security.jaas()), InstantSource.system());
+    if (login == null) {
+      throw new ConfigException(
+          "OAUTHBEARER has no source of tokens. Set " + OAuthLoginSettings.REQUIRED_KEYS);
+    }
+    login.logIn();
     return login;
   }
 

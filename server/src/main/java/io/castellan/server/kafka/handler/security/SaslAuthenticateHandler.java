@@ -3,10 +3,12 @@ package io.castellan.server.kafka.handler.security;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
+import io.castellan.server.auth.SaslAuthenticationException;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaConnectionAuthenticator;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,22 @@ public final class SaslAuthenticateHandler
       SaslAuthenticate.Request request,
       KafkaRequestResponder<SaslAuthenticate.Response> responder) {
     KafkaConnectionAuthenticator authenticator = context.authenticator();
+    byte[] token = request.authBytes().toByteArray();
+    CompletionStage<?> prepared =
+        authenticator.expectsSaslAuthenticate() ? authenticator.prepare(token) : null;
+    if (prepared == null) {
+      authenticate(context, token, responder);
+    } else {
+      prepared.whenCompleteAsync(
+          (result, failure) -> authenticate(context, token, responder), context.eventLoop());
+    }
+  }
+
+  private static void authenticate(
+      RequestContext context,
+      byte[] token,
+      KafkaRequestResponder<SaslAuthenticate.Response> responder) {
+    KafkaConnectionAuthenticator authenticator = context.authenticator();
     if (!authenticator.expectsSaslAuthenticate()) {
       responder.send(
           errorResponse(
@@ -37,20 +55,29 @@ public final class SaslAuthenticateHandler
               "SaslAuthenticate request received after successful authentication"));
       return;
     }
+    boolean failureLogged = authenticator.pendingFailure() != null;
     try {
-      byte @Nullable [] token = authenticator.evaluateToken(request.authBytes().toByteArray());
+      byte @Nullable [] challenge = authenticator.evaluateToken(token);
+      if (authenticator.pendingFailure() != null) {
+        // Log now, because some clients disconnect instead of acknowledging an error challenge.
+        logFailure(context, authenticator.pendingFailure());
+      }
       responder.send(
           new SaslAuthenticate.Response(
               ErrorCode.NONE.code(),
               null,
-              token == null ? Bytes.EMPTY : Bytes.wrap(token),
+              challenge == null ? Bytes.EMPTY : Bytes.wrap(challenge),
               authenticator.isComplete() ? authenticator.sessionLifetimeMs() : 0));
     } catch (SaslException e) {
-      log.warn("SASL authentication failed: {} request=[{}]", e.getMessage(), context);
+      if (!failureLogged) {
+        logFailure(context, e.getMessage());
+      }
       String message =
-          "Authentication failed during authentication due to invalid credentials with SASL"
-              + " mechanism "
-              + authenticator.mechanism();
+          e instanceof SaslAuthenticationException failure
+              ? failure.clientMessage()
+              : "Authentication failed during authentication due to invalid credentials with SASL"
+                  + " mechanism "
+                  + authenticator.mechanism();
       context
           .eventLoop()
           .schedule(
@@ -60,6 +87,13 @@ public final class SaslAuthenticateHandler
               authenticator.failureDelayMs(),
               TimeUnit.MILLISECONDS);
     }
+  }
+
+  private static void logFailure(RequestContext context, @Nullable String reason) {
+    log.warn(
+        "SASL authentication failed: {} request=[{}]",
+        context.authenticator().describeFailure(reason),
+        context);
   }
 
   private static SaslAuthenticate.Response errorResponse(ErrorCode error, String message) {

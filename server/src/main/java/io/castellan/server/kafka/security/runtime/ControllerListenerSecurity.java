@@ -5,6 +5,7 @@ import io.castellan.server.auth.DelegationTokenLookup;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ControllerListenerSettings;
 import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.function.Function;
  */
 public final class ControllerListenerSecurity {
   private final ListenerSettings listeners;
+  private final Settings config;
   private final Codecs codecs;
   private final ListenerSecurityFactory factory;
 
@@ -32,12 +34,14 @@ public final class ControllerListenerSecurity {
     ScramCredentialLookup credentials = new ScramCredentialLookup();
     credentials.setUserConfigSource(userConfigs);
     this.listeners = listeners.asListenerSettings();
+    this.config = listeners.config();
     this.codecs = codecs;
     this.factory = new ListenerSecurityFactory(credentials, DelegationTokenLookup.NONE);
   }
 
   /**
-   * Returns the setup for connections that a controller listener accepts.
+   * Returns the setup for connections that a controller listener accepts. The caller must close its
+   * SASL config.
    *
    * @throws ConfigException if the config is invalid; the message names the key
    */
@@ -52,6 +56,6 @@ public final class ControllerListenerSecurity {
    */
   public ChannelSecurityInitializer connecting() throws IOException {
     return ListenerSecurityFactory.forInterBrokerConnections(
-        listeners, listeners.interBroker(), codecs);
+        config, listeners, listeners.interBroker(), codecs, /* logInNow= */ true);
   }
 }

@@ -12,10 +12,16 @@ import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.auth.ScramSaslMechanism;
 import io.castellan.server.auth.SslPrincipalMapper;
-import io.castellan.server.auth.UnsecuredOAuthBearerMechanism;
+import io.castellan.server.auth.oauth.OAuthBearerClientLogin;
+import io.castellan.server.auth.oauth.SignedOAuthBearerMechanism;
+import io.castellan.server.auth.oauth.UnsecuredOAuthBearerMechanism;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.JwtValidationSettings;
+import io.castellan.server.config.ListenerConfigView;
 import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.OAuthLoginSettings;
+import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
 import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
@@ -61,7 +67,7 @@ public final class ListenerSecurityFactory {
   }
 
   /**
-   * Builds the TLS and SASL setup of one listener.
+   * Builds the TLS and SASL setup of one listener. The caller must close its SASL config.
    *
    * @throws ConfigException if the config is invalid; the message names the key
    * @throws IOException if a file cannot be read or a login fails
@@ -84,24 +90,29 @@ public final class ListenerSecurityFactory {
    * Builds the security for connections to another broker's listener, from the config of the local
    * listener with the same name.
    *
+   * @param config the broker config, which has the keys of the OAUTHBEARER login
+   * @param logInNow whether to obtain the credential now instead of for the first connection
    * @throws ConfigException if the config is invalid; the message names the key
    */
   static ChannelSecurityInitializer forInterBrokerConnections(
-      ListenerSettings listeners, String listener, Codecs codecs) throws IOException {
+      Settings config, ListenerSettings listeners, String listener, Codecs codecs, boolean logInNow)
+      throws IOException {
     ListenerSecurity security = listeners.security(listener);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     ListenerSecurity.Sasl sasl = security.sasl();
-    return sasl == null
-        ? new InterBrokerTlsSaslInitializer(tls, null, 0, codecs)
-        : new InterBrokerTlsSaslInitializer(
-            tls,
-            login(listener, sasl),
-            sasl.maxSessionMs().getOrDefault(sasl.ofBrokers(), 0L),
-            codecs);
+    if (sasl == null) {
+      return new InterBrokerTlsSaslInitializer(tls, null, 0, codecs);
+    }
+    SaslClientLogin login = login(config, listener, sasl);
+    if (login != null && logInNow) {
+      login.logIn();
+    }
+    return new InterBrokerTlsSaslInitializer(
+        tls, login, sasl.maxSessionMs().getOrDefault(sasl.ofBrokers(), 0L), codecs);
   }
 
-  private static @Nullable SaslClientLogin login(String listener, ListenerSecurity.Sasl sasl)
-      throws IOException {
+  private static @Nullable SaslClientLogin login(
+      Settings config, String listener, ListenerSecurity.Sasl sasl) throws IOException {
     String mechanism = sasl.ofBrokers();
     if (!sasl.mechanisms().contains(mechanism)) {
       throw new ConfigException(
@@ -109,6 +120,9 @@ public final class ListenerSecurityFactory {
               + mechanism
               + ", but must be one of sasl.enabled.mechanisms "
               + sasl.mechanisms());
+    }
+    if (mechanism.equals(UnsecuredOAuthBearerMechanism.NAME)) {
+      return oauthBearerLogin(config, listener, sasl);
     }
     SaslClientLogin login =
         InterBrokerLoginFactory.create(
@@ -123,11 +137,36 @@ public final class ListenerSecurityFactory {
     return login;
   }
 
+  private static @Nullable SaslClientLogin oauthBearerLogin(
+      Settings config, String listener, ListenerSecurity.Sasl sasl) throws IOException {
+    OAuthLoginSettings provider = OAuthLoginSettings.of(new ListenerConfigView(config, listener));
+    boolean tokenWouldBeRejected = provider == null && sasl.jwtValidation() != null;
+    SaslClientLogin login =
+        tokenWouldBeRejected
+            ? null
+            : OAuthBearerClientLogin.create(
+                provider,
+                loadJaasSection(listener, sasl.ofBrokers(), sasl),
+                InstantSource.system());
+    if (login == null) {
+      log.warn(
+          "Cannot authenticate to other brokers: OAUTHBEARER has no source of tokens. Set {} listener={}",
+          OAuthLoginSettings.REQUIRED_KEYS,
+          listener);
+    }
+    return login;
+  }
+
   private ListenerSaslConfig createSaslMechanisms(String listener, ListenerSecurity.Sasl sasl)
       throws IOException {
     List<SaslServerMechanism> mechanisms = new ArrayList<>();
-    for (String mechanism : sasl.mechanisms()) {
-      mechanisms.add(createMechanism(listener, mechanism, sasl));
+    try {
+      for (String mechanism : sasl.mechanisms()) {
+        mechanisms.add(createMechanism(listener, mechanism, sasl));
+      }
+    } catch (IOException | RuntimeException e) {
+      mechanisms.forEach(SaslServerMechanism::close);
+      throw e;
     }
     return new ListenerSaslConfig(
         mechanisms, sasl.maxSessionMs(), sasl.failureDelayMs(), sasl.maxTokenBytes());
@@ -147,13 +186,34 @@ public final class ListenerSecurityFactory {
               loadJaasSection(listener, mechanism, sasl),
               kerberosNameMapper(sasl.kerberosNames(), defaultRealm()));
       case UnsecuredOAuthBearerMechanism.NAME ->
-          createUnsecuredOAuthBearer(listener, loadJaasSection(listener, mechanism, sasl));
+          createOAuthBearer(
+              listener, sasl.jwtValidation(), loadJaasSection(listener, mechanism, sasl));
       default ->
           throw new ConfigException(
               "sasl.enabled.mechanisms contains the unsupported mechanism "
                   + mechanism
                   + ". Use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER");
     };
+  }
+
+  private static SaslServerMechanism createOAuthBearer(
+      String listener, @Nullable JwtValidationSettings validation, JaasSection section)
+      throws IOException {
+    if (validation == null) {
+      return createUnsecuredOAuthBearer(listener, section);
+    }
+    if (validation.issuer().isEmpty()) {
+      log.warn(
+          "OAUTHBEARER does not check the issuer of tokens. Set sasl.oauthbearer.expected.issuer listener={}",
+          listener);
+    }
+    if (validation.audiences().isEmpty()) {
+      log.warn(
+          "OAUTHBEARER accepts {}. Set sasl.oauthbearer.expected.audience listener={}",
+          validation.anyAudience() ? "tokens for any audience" : "only tokens without an audience",
+          listener);
+    }
+    return new SignedOAuthBearerMechanism(validation, section, InstantSource.system());
   }
 
   private static SaslServerMechanism createUnsecuredOAuthBearer(

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <p>Written by the startup thread, then by one lane that may block on disk I/O. Read by the event
  * loops.
  */
-public final class ListenerSecurityManager {
+public final class ListenerSecurityManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ListenerSecurityManager.class);
 
   private final Settings staticConfig;
@@ -74,19 +74,25 @@ public final class ListenerSecurityManager {
       initialized = true;
     } catch (ConfigException e) {
       if (!passwords.hasSecret()) {
+        close();
         throw e;
       }
+    } catch (IOException e) {
+      close();
+      throw e;
     }
   }
 
   private void configureAll() throws IOException {
     for (Endpoint endpoint : settings.listeners()) {
       String name = endpoint.name();
-      authConfigs.put(name, securityFactory.forListener(name, settings.security(name)));
+      closeSasl(authConfigs.put(name, securityFactory.forListener(name, settings.security(name))));
     }
     for (String name : Set.copyOf(List.of(settings.interBroker(), settings.control()))) {
       interBrokerSecurity.put(
-          name, ListenerSecurityFactory.forInterBrokerConnections(settings, name, codecs));
+          name,
+          ListenerSecurityFactory.forInterBrokerConnections(
+              staticConfig, settings, name, codecs, /* logInNow= */ true));
     }
   }
 
@@ -148,6 +154,7 @@ public final class ListenerSecurityManager {
     settings = updated;
     if (!upToDate) {
       configureAll();
+      closeRemovedListeners();
       initialized = true;
     }
     return updated;
@@ -172,10 +179,12 @@ public final class ListenerSecurityManager {
         if (settings.keeps(name, updated)) {
           reloadKeyStore(name, updated);
         } else {
-          authConfigs.put(name, securityFactory.forListener(name, updated.security(name)));
+          closeSasl(
+              authConfigs.put(name, securityFactory.forListener(name, updated.security(name))));
         }
       }
       settings = updated;
+      closeRemovedListeners();
       return updated;
     } catch (ConfigException | IOException e) {
       log.error(
@@ -192,7 +201,9 @@ public final class ListenerSecurityManager {
       authConfigs.computeIfPresent(name, (listenerName, authConfig) -> authConfig.withTls(tlsMode));
       if (interBrokerSecurity.containsKey(name)) {
         interBrokerSecurity.put(
-            name, ListenerSecurityFactory.forInterBrokerConnections(updated, name, codecs));
+            name,
+            ListenerSecurityFactory.forInterBrokerConnections(
+                staticConfig, updated, name, codecs, /* logInNow= */ false));
       }
       log.info("Reloaded TLS config listener={} keystore={}", name, tls.keys());
     }
@@ -215,7 +226,7 @@ public final class ListenerSecurityManager {
     for (Map.Entry<String, ListenerSecurity> listener : listeners.security().entrySet()) {
       TlsSettings tls = listener.getValue().tls();
       if (!open.contains(listener.getKey())) {
-        securityFactory.forListener(listener.getKey(), listener.getValue());
+        closeSasl(securityFactory.forListener(listener.getKey(), listener.getValue()));
       } else if (tls != null) {
         TlsContext.open(tls);
         checkKeystoreUpdate(listener.getKey(), tls.keys());
@@ -230,6 +241,28 @@ public final class ListenerSecurityManager {
       KeystoreUpdateValidator.check(
           current.keys(), next, AllowedCertificateChanges.allowed(staticConfig, listener));
     }
+  }
+
+  /** Keeps the entries, because a removed listener accepts connections until its port is closed. */
+  private void closeRemovedListeners() {
+    authConfigs.forEach(
+        (name, authConfig) -> {
+          if (!settings.security().containsKey(name)) {
+            closeSasl(authConfig);
+          }
+        });
+  }
+
+  private static void closeSasl(@Nullable ListenerAuthConfig authConfig) {
+    if (authConfig != null && authConfig.sasl() != null) {
+      authConfig.sasl().close();
+    }
+  }
+
+  /** Stops the background work of all SASL mechanisms. */
+  @Override
+  public void close() {
+    authConfigs.values().forEach(ListenerSecurityManager::closeSasl);
   }
 
   private Map<String, String> decrypt(Map<String, String> stored) {

@@ -1,0 +1,19 @@
+package io.castellan.server.auth.oauth;
+
+import io.castellan.server.auth.JaasSection;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Reads the options that configure OAUTHBEARER from a JAAS section. */
+final class JaasOptions {
+  private JaasOptions() {}
+
+  /**
+   * Returns the options of all modules. If several set an option, the first one's value is used.
+   */
+  static Map<String, String> of(JaasSection section) {
+    Map<String, String> options = new TreeMap<>();
+    section.modules().forEach(module -> module.options().forEach(options::putIfAbsent));
+    return options;
+  }
+}

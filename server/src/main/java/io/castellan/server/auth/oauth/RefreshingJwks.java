@@ -1,0 +1,181 @@
+package io.castellan.server.auth.oauth;
+
+import io.castellan.server.auth.JaasSection;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.JwtValidationSettings;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.ScheduledTaskHandle;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jose4j.jwk.JsonWebKey;
+import org.jose4j.jwk.JsonWebKeySet;
+import org.jose4j.jwk.PublicJsonWebKey;
+import org.jose4j.lang.JoseException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The identity provider's current public keys (a JSON Web Key Set, RFC 7517).
+ *
+ * <p>A dedicated lane fetches the keys periodically and when a token names an unknown key. A
+ * successful fetch replaces all keys, and a failed one changes nothing. Event loops only read the
+ * last result.
+ */
+final class RefreshingJwks {
+  private static final Logger log = LoggerFactory.getLogger(RefreshingJwks.class);
+
+  /** The number of consecutive fetches that unknown key ids may trigger. */
+  static final int ON_DEMAND_BURST = 5;
+
+  /** The interval at which one more such fetch is allowed. Any client can invent key ids. */
+  static final long ON_DEMAND_INTERVAL_MS = 10_000;
+
+  private static final long FETCH_TIMEOUT_MS = 10_000;
+  private static final long FILE_REFRESH_MS = 1_000;
+  private static final int LANE_CAPACITY = 16;
+
+  private final JwtValidationSettings settings;
+  private final IdentityProviderEndpoint endpoint;
+  private final InstantSource clock;
+  private final Lane lane;
+  private volatile List<JsonWebKey> keys = List.of();
+  private volatile boolean closed;
+
+  // Owned by the lane.
+  private @Nullable ScheduledTaskHandle nextRefresh;
+  private int failures;
+
+  // Guarded by this.
+  private CompletableFuture<?> onDemand = CompletableFuture.completedFuture(null);
+  private long onDemandBudgetRestoredMs;
+
+  /**
+   * Fetches the keys and starts to refresh them. As in Apache Kafka, a broker does not start
+   * without them.
+   *
+   * @throws ConfigException if the URL is a file that holds no key set
+   * @throws IOException if the endpoint does not return a key set
+   */
+  RefreshingJwks(JwtValidationSettings settings, JaasSection jaas, InstantSource clock)
+      throws IOException {
+    this.settings = settings;
+    this.clock = clock;
+    this.endpoint =
+        new IdentityProviderEndpoint(
+            settings.jwksUrl(), jaas, FETCH_TIMEOUT_MS, HttpClient.Redirect.NORMAL);
+    try {
+      install(IdentityProviderEndpoint.withRetries(settings.backoff(), this::fetch));
+    } catch (IOException e) {
+      String message =
+          "Cannot load the OAUTHBEARER signing keys from %s (%s). Check %s"
+              .formatted(endpoint, e.getMessage(), JwtValidationSettings.JWKS_URL);
+      if (endpoint.isFile()) {
+        throw new ConfigException(message);
+      }
+      throw new IOException(message, e);
+    }
+    this.lane =
+        new Lane(
+            "jwks-refresh",
+            LANE_CAPACITY,
+            Clock.SYSTEM,
+            (stopped, failure) -> log.error("The JWKS refresh stopped url={}", endpoint, failure));
+    lane.start();
+    lane.executeOnLaneThread(this::scheduleRefresh);
+  }
+
+  List<JsonWebKey> keys() {
+    return keys;
+  }
+
+  /**
+   * Fetches the keys early if a key id is unknown, because the provider may have rotated its keys.
+   *
+   * @return a future that completes when the fetch has ended; null if the key is known or the rate
+   *     limit allows no fetch
+   */
+  @Nullable CompletableFuture<?> refreshIfUnknown(String keyId) {
+    boolean known = keys.stream().anyMatch(key -> keyId.equals(key.getKeyId()));
+    return known ? null : refreshOnDemand();
+  }
+
+  private synchronized @Nullable CompletableFuture<?> refreshOnDemand() {
+    if (!onDemand.isDone()) {
+      return onDemand;
+    }
+    long nowMs = clock.millis();
+    long burstMs = ON_DEMAND_BURST * ON_DEMAND_INTERVAL_MS;
+    // The upper bound keeps a clock that was set back from blocking fetches.
+    onDemandBudgetRestoredMs = Math.max(nowMs, Math.min(onDemandBudgetRestoredMs, nowMs + burstMs));
+    if (closed || onDemandBudgetRestoredMs + ON_DEMAND_INTERVAL_MS > nowMs + burstMs) {
+      return null;
+    }
+    onDemandBudgetRestoredMs += ON_DEMAND_INTERVAL_MS;
+    onDemand = CompletableFuture.runAsync(this::refresh, lane::executeOnLaneThread);
+    return onDemand;
+  }
+
+  private void refresh() {
+    try {
+      install(fetch());
+      failures = 0;
+    } catch (IOException e) {
+      failures++;
+      if (!closed) {
+        log.warn(
+            "Failed to refresh the OAUTHBEARER signing keys; keeping the previous keys: {} url={}",
+            e.getMessage(),
+            endpoint);
+      }
+    }
+    scheduleRefresh();
+  }
+
+  private void scheduleRefresh() {
+    if (nextRefresh != null) {
+      nextRefresh.cancel();
+    }
+    long periodMs =
+        endpoint.isFile() ? Math.min(FILE_REFRESH_MS, settings.refreshMs()) : settings.refreshMs();
+    long delayMs = failures == 0 ? periodMs : settings.backoff().delayMs(failures);
+    // The cap prevents an overflow of the deadline.
+    nextRefresh = lane.schedule(Math.min(delayMs, Integer.MAX_VALUE), this::refresh);
+  }
+
+  private List<JsonWebKey> fetch() throws IOException {
+    String json = endpoint.get();
+    try {
+      return new JsonWebKeySet(json)
+          .getJsonWebKeys().stream().filter(key -> key instanceof PublicJsonWebKey).toList();
+    } catch (JoseException | RuntimeException e) {
+      throw new IdentityProviderEndpoint.PermanentFailure("the content is not a JSON Web Key Set");
+    }
+  }
+
+  private void install(List<JsonWebKey> fetched) {
+    if (fetched.isEmpty()) {
+      log.warn("The JWKS has no public keys, so all tokens are rejected url={}", endpoint);
+    } else if (!keyIds(fetched).equals(keyIds(keys))) {
+      log.info("Loaded OAUTHBEARER signing keys url={} keyIds={}", endpoint, keyIds(fetched));
+    }
+    keys = fetched;
+  }
+
+  private static List<String> keyIds(List<JsonWebKey> keys) {
+    return keys.stream().map(key -> String.valueOf(key.getKeyId())).sorted().toList();
+  }
+
+  /** Stops refreshing the keys. */
+  void close() {
+    synchronized (this) {
+      closed = true;
+    }
+    endpoint.close();
+    lane.close();
+  }
+}

@@ -1,0 +1,15 @@
+package io.castellan.server.config;
+
+/**
+ * An exponential backoff between retries.
+ *
+ * @param initialMs the delay before the first retry
+ * @param maxMs the maximum delay
+ */
+public record RetryBackoff(long initialMs, long maxMs) {
+  /** Returns the delay after the given number of consecutive failures, which is at least one. */
+  public long delayMs(int failures) {
+    return (long)
+        Math.max(1, Math.min((double) maxMs, Math.scalb((double) initialMs, failures - 1)));
+  }
+}
