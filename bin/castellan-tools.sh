@@ -82,10 +82,11 @@ list_releases() {
     while read -r kind _ bytes _; do
       [ "$kind" != jar ] || total=$((total + bytes))
     done <"$file"
+    total=$(((total + 500000) / 1000000))
     if find_release "$name"; then
-      echo "$name ($((total / 1000000)) MB): installed in $release_dir"
+      echo "$name ($total MB): installed in $release_dir"
     else
-      echo "$name ($((total / 1000000)) MB): not installed"
+      echo "$name ($total MB): not installed"
     fi
     while read -r tool row_release _ main_class selectors; do
       [[ $row_release == "$name" && $selectors != renamed ]] || continue

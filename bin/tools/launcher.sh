@@ -203,7 +203,7 @@ run_kafka_tool() {
 }
 
 need_log_dir() {
-  LOG_DIR=${LOG_DIR:-$(default_log_dir)}
+  [ -n "${LOG_DIR:-}" ] || LOG_DIR=$(default_log_dir) || exit 1
   if ! mkdir -p "$LOG_DIR" 2>/dev/null || [ ! -w "$LOG_DIR" ]; then
     say "cannot write to the log directory $LOG_DIR. Set LOG_DIR to a writable directory"
     exit 1

@@ -79,9 +79,12 @@ class ApacheToolLaunchersTest {
 
   private static void checkHelp(List<String> row) throws Exception {
     List<String> options = row.stream().skip(4).filter(word -> word.startsWith("--")).toList();
-    // The tools of Kafka 1.1 have no --help, but print their help for an invalid command line.
     String selector = options.isEmpty() ? "" : " " + options.get(0) + " x";
     CliToolResult result = run("", row.get(0) + selector + " --help");
+    if (result.err().contains("help is not a recognized option")) {
+      // Some old tools print their help only when a required option is missing.
+      result = run("", row.get(0) + selector);
+    }
 
     String help = result.out() + result.err();
     assertTrue(Pattern.compile("(?i)usage|Option +Description").matcher(help).find(), help);
