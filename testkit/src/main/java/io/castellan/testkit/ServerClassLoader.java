@@ -3,12 +3,16 @@ package io.castellan.testkit;
 import io.castellan.testkit.internal.ServerHandle;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
+import java.net.JarURLConnection;
 import java.net.URL;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
 import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +33,18 @@ final class ServerClassLoader extends ClassLoader {
   /** Empty in an IDE or an unpackaged build, where the server is on the ordinary class path. */
   private final String directory;
 
+  /** The test kit's jar, which is faster to read than searching the class path for every class. */
+  private final @Nullable JarFile jar;
+
   private final boolean sharesSlf4j;
 
   private ServerClassLoader() {
     // The parent is not asked first. It is set because Log4j finds the application's logger context
     // by walking up from the caller's class loader.
     super("castellan", ServerClassLoader.class.getClassLoader());
-    boolean packed = getParent().getResource(PACKED_DIRECTORY + fileOf(ENTRY_POINT)) != null;
-    directory = packed ? PACKED_DIRECTORY : "";
+    URL packed = getParent().getResource(PACKED_DIRECTORY + fileOf(ENTRY_POINT));
+    directory = packed == null ? "" : PACKED_DIRECTORY;
+    jar = packed == null ? null : jarOf(packed);
     sharesSlf4j = getParent().getResource(fileOf("org.slf4j.LoggerFactory")) != null;
     String version = ServerClassLoader.class.getPackage().getImplementationVersion();
     definePackage("io.castellan.server.metrics", null, null, null, null, version, null, null);
@@ -80,15 +88,36 @@ final class ServerClassLoader extends ClassLoader {
 
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
-    URL file = getResource(fileOf(name));
-    if (file == null || file.getProtocol().equals("jrt")) {
-      return getPlatformClassLoader().loadClass(name);
-    }
-    try (InputStream in = file.openStream()) {
+    try (InputStream in = open(fileOf(name))) {
+      if (in == null) {
+        return getPlatformClassLoader().loadClass(name);
+      }
       byte[] bytes = in.readAllBytes();
-      return defineClass(name, bytes, 0, bytes.length);
+      return defineClass(name, bytes, 0, bytes.length, getClass().getProtectionDomain());
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
+    }
+  }
+
+  /** Opens one of the server's files. Returns null if it does not exist or belongs to the JDK. */
+  private @Nullable InputStream open(String name) throws IOException {
+    if (jar != null) {
+      JarEntry entry = jar.getJarEntry(directory + name);
+      return entry == null ? null : jar.getInputStream(entry);
+    }
+    URL file = getResource(name);
+    return file == null || file.getProtocol().equals("jrt") ? null : file.openStream();
+  }
+
+  private static @Nullable JarFile jarOf(URL file) {
+    try {
+      if (file.openConnection() instanceof JarURLConnection connection) {
+        connection.setUseCaches(false); // Any other user of a cached JarFile could close it.
+        return connection.getJarFile();
+      }
+      return null;
+    } catch (IOException e) {
+      throw new UncheckedIOException("Cannot read " + file, e);
     }
   }
 

@@ -1,0 +1,50 @@
+package io.castellan.testkit;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Test;
+
+/** Runs against the packaged jar, on a class path like that of a user's project. */
+@CastellanTest(topics = "orders")
+class PackagedJarIT {
+  @Test
+  void applicationSeesNoneOfTheServersClassesOrServices() {
+    for (String name :
+        List.of("io.castellan.server.Node", "io.netty.buffer.ByteBuf", "kotlin.Unit")) {
+      assertThrows(ClassNotFoundException.class, () -> Class.forName(name));
+    }
+    assertNull(
+        ClassLoader.getSystemResource("META-INF/services/ch.qos.logback.classic.spi.Configurator"));
+  }
+
+  @Test
+  void serverAndClientEachLoadTheirOwnCompressionLibraries(EmbeddedCastellan castellan)
+      throws Exception {
+    String servers = castellan.bootstrapServers();
+    List<String> codecs = List.of("none", "gzip", "snappy", "lz4", "zstd");
+    for (String codec : codecs) {
+      Clients.send(
+          Map.of("bootstrap.servers", servers, "compression.type", codec), "orders", codec);
+    }
+    castellan.node(1).restart();
+
+    assertEquals(codecs, Clients.receive(servers, "orders", codecs.size()));
+  }
+
+  @Test
+  void brokerExposesNoneOfTheApplicationsLoggers(EmbeddedCastellan castellan) throws Exception {
+    ConfigResource loggers = new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "1");
+    try (Admin admin = Clients.admin(castellan.bootstrapServers())) {
+      assertEquals(
+          Map.of(loggers, new Config(List.of())),
+          admin.describeConfigs(List.of(loggers)).all().get());
+    }
+  }
+}
