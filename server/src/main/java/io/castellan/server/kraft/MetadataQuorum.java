@@ -6,6 +6,7 @@ import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
+import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -92,8 +93,11 @@ public final class MetadataQuorum implements AutoCloseable {
     List<ServerSocketListener> sockets = new ArrayList<>();
     // Bind before opening the data, because a process that holds the port may still be writing it.
     for (Endpoint endpoint : config.node().listeners().bound()) {
-      sockets.add(
-          ports.add(listener.bind(transport, endpoint, security.accepting(endpoint.name()))));
+      ListenerAuthConfig authConfig = security.accepting(endpoint.name());
+      if (authConfig.sasl() != null) {
+        resources.add(authConfig.sasl());
+      }
+      sockets.add(ports.add(listener.bind(transport, endpoint, authConfig)));
     }
     ZooCfg zooKeeper = config.zooKeeper();
     if (zooKeeper != null) {

@@ -144,6 +144,7 @@ public final class KafkaBroker implements AutoCloseable {
         runtime.add(NettyTransport.open("kafka", config.sockets().eventLoops()));
     Codecs codecs = Codecs.compiling(maintenanceLane, Codecs.HOT_AFTER);
     BrokerAuthManager security = new BrokerAuthManager(config, codecs, clock);
+    runtime.add(security.listenerSecurity());
     BrokerNetworkLayer network =
         serving.add(new BrokerNetworkLayer(config, eventLoops, codecs, security, clock));
     listeners = network.listeners();

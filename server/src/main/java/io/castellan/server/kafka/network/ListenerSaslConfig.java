@@ -19,7 +19,8 @@ public record ListenerSaslConfig(
     List<SaslServerMechanism> mechanisms,
     Map<String, Long> maxSessionMs,
     int failureDelayMs,
-    int maxTokenBytes) {
+    int maxTokenBytes)
+    implements AutoCloseable {
 
   public List<String> mechanismNames() {
     return mechanisms.stream().map(SaslServerMechanism::name).toList();
@@ -35,6 +36,7 @@ public record ListenerSaslConfig(
   }
 
   /** Stops the background work of the mechanisms. */
+  @Override
   public void close() {
     mechanisms.forEach(SaslServerMechanism::close);
   }
