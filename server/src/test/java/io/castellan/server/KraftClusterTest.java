@@ -154,6 +154,24 @@ class KraftClusterTest {
     }
   }
 
+  @Test
+  void brokerDescribesTheQuorumThroughABootstrapServerThatIsNotTheLeader() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1, 2)) {
+      cluster.define(1, "controller", Map.of());
+      cluster.define(2, "controller", Map.of());
+      String follower = "127.0.0.1:" + cluster.controllerPort(1);
+      cluster
+          .define(3, "broker", Map.of("controller.quorum.bootstrap.servers", follower))
+          .remove("controller.quorum.voters");
+      cluster.start(1, 2, 3);
+
+      try (Admin admin = cluster.admin()) {
+        // Among voters with the same data, the one with the highest id is elected.
+        assertEquals(2, admin.describeMetadataQuorum().quorumInfo().get().leaderId());
+      }
+    }
+  }
+
   private static List<Integer> consume(KraftTestCluster cluster, int count) {
     List<Integer> values = new ArrayList<>();
     try (KafkaConsumer<Integer, Integer> consumer =

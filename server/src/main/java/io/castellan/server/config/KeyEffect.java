@@ -108,6 +108,8 @@ public enum KeyEffect {
   STOCK_INTERNALS("it tunes internals that only Apache's server has"),
   /** The key is obsolete: Apache Kafka or Apache ZooKeeper no longer reads it either. */
   IGNORED_BY_STOCK("Apache's server no longer reads it either"),
+  /** The key has an effect in a KRaft-style config, and none in ZooKeeper mode. */
+  KRAFT_STYLE_ONLY("it applies only in a KRaft-style config, which process.roles selects"),
   /** The key configures the connection to ZooKeeper, which a KRaft-style config does not have. */
   ZOOKEEPER_MODE("process.roles is set, so the metadata is in the controllers");
 

@@ -164,8 +164,9 @@ final class ClusterBootstrap implements AutoCloseable {
         either.get(PROGRESS_INTERVAL_SECONDS, TimeUnit.SECONDS);
       } catch (TimeoutException e) {
         log.warn(
-            "Waiting for a majority of the controllers. Check that they are running and that their"
-                + " controller listeners are reachable controllers={}",
+            "Waiting for a majority of the controllers. Check that they are running and reachable,"
+                + " and that all nodes use the same security protocol for the controller listener"
+                + " controllers={}",
             config.controllers());
       } catch (ExecutionException e) {
         throw new IllegalStateException("The awaited futures never fail", e);

@@ -159,8 +159,9 @@ final class ControllerListener {
     private void closeForeign(ChannelHandlerContext context) {
       rejected = true;
       log.warn(
-          "Closing a connection to the controller listener that is not from a Castellan node. Kafka"
-              + " clients and tools must use a broker's listener (--bootstrap-server) peer={}",
+          "Closing a connection to the controller listener that is not from a Castellan node with"
+              + " the same security protocol. Kafka clients and tools must use a broker's listener"
+              + " (--bootstrap-server) peer={}",
           context.channel().remoteAddress());
       context.close();
     }

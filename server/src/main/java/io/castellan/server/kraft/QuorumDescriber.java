@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * Describes the embedded ensemble in the terms of DescribeQuorum, with zxids as offsets.
  *
  * <p>Only the leader knows its followers' positions. Any other node sends a request to all
- * controllers: the leader responds, and the others close the connection. Thread-safe.
+ * controllers: those that cannot respond close the connection. Thread-safe.
  */
 final class QuorumDescriber implements MetadataQuorumSource {
   private static final int TIMEOUT_SECONDS = 10;
@@ -48,6 +48,12 @@ final class QuorumDescriber implements MetadataQuorumSource {
 
   /** The DescribeQuorum version in which the leader encodes its response. */
   private static final int RESPONSE_VERSION = 2;
+
+  /** The request of a controller, which only the leader responds to. */
+  private static final byte LEADER_ONLY = 0;
+
+  /** The request of a broker-only node, whose bootstrap servers may not include the leader. */
+  private static final byte MAY_FORWARD = 1;
 
   private final KraftConfig config;
   private final @Nullable ZooKeeperServer localServer;
@@ -201,7 +207,8 @@ final class QuorumDescriber implements MetadataQuorumSource {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-      context.writeAndFlush(context.alloc().buffer().writeByte(RESPONSE_VERSION));
+      context.writeAndFlush(
+          context.alloc().buffer().writeByte(localServer == null ? MAY_FORWARD : LEADER_ONLY));
     }
 
     @Override
@@ -218,7 +225,7 @@ final class QuorumDescriber implements MetadataQuorumSource {
     }
   }
 
-  /** Responds to one request if this node is the leader, and closes the connection. */
+  /** Responds to one request if the leader's state is available, and closes the connection. */
   private final class Responder extends SimpleChannelInboundHandler<ByteBuf> {
     private boolean requested;
 
@@ -227,7 +234,7 @@ final class QuorumDescriber implements MetadataQuorumSource {
       if (!requested) {
         requested = true;
         var unused =
-            describeIfLeader()
+            (request.readByte() == MAY_FORWARD ? describe() : describeIfLeader())
                 .thenAccept(
                     state -> state.ifPresentOrElse(s -> respond(context, s), context::close));
       }

@@ -3,6 +3,7 @@ package io.castellan.server.main;
 import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.kraft.KraftConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -20,8 +21,8 @@ public final class ClassArchive {
   private ClassArchive() {}
 
   /**
-   * Starts and stops ZooKeeper and a broker. On exit, the JVM writes the class data sharing
-   * archive.
+   * Starts and stops ZooKeeper and a broker, and then a node with a KRaft-style config. On exit,
+   * the JVM writes the class data sharing archive.
    */
   public static void main(String[] arguments) throws Exception {
     Path dir = Path.of(arguments[0]);
@@ -43,6 +44,16 @@ public final class ClassArchive {
                 + port
                 + "\n");
     Node.start(ZooCfg.load(zooCfg, Map.of()), BrokerConfig.load(properties, List.of())).close();
+    Node.start(
+            KraftConfig.of(
+                Map.of(
+                    "process.roles", "broker,controller",
+                    "node.id", "1",
+                    "controller.quorum.voters", "1@127.0.0.1:" + port,
+                    "controller.listener.names", "CONTROLLER",
+                    "listeners", "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
+                    "log.dirs", dir.resolve("kraft").toString())))
+        .close();
   }
 
   private static int freePort() throws IOException {

@@ -10,9 +10,11 @@ import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.ZooCfg;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +38,6 @@ public record KraftConfig(
     @Nullable BrokerConfig broker,
     KeyReport report) {
   private static final String CLUSTER_ID_VARIABLE = "CLUSTER_ID";
-  private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
 
   /**
    * Parses the entries of a KRaft-style server.properties, without regard to {@code CLUSTER_ID}.
@@ -118,8 +119,24 @@ public record KraftConfig(
     }
     HostPort server = node.bootstrapServers().get(0);
     HostPort own = node.self().address();
-    return server.port() == own.port()
-        && (server.host().equals(own.host()) || LOOPBACK_NAMES.contains(server.host()));
+    if (server.port() != own.port()) {
+      return false;
+    }
+    // Only a listener on all interfaces rules out another controller with this port on this
+    // machine.
+    return server.host().equals(own.host())
+        || (node.listeners().bound().stream().allMatch(KraftProperties::isWildcard)
+            && isThisMachine(server.host()))
+        || (server.host().equals("localhost") && own.host().equals("127.0.0.1"));
+  }
+
+  private static boolean isThisMachine(String host) {
+    try {
+      InetAddress address = InetAddress.getAllByName(host)[0];
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   private static @Nullable String clusterId(

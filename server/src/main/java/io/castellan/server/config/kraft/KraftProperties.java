@@ -126,6 +126,10 @@ public record KraftProperties(
     return directories.get(0);
   }
 
+  static boolean isWildcard(Endpoint endpoint) {
+    return Set.of("", "0.0.0.0", "::").contains(endpoint.host());
+  }
+
   /** Returns this controller as a voter, at the advertised address of its first listener. */
   public QuorumVoter self() {
     Endpoint endpoint =
@@ -133,8 +137,12 @@ public record KraftProperties(
             .filter(candidate -> candidate.name().equals(listeners.names().get(0)))
             .findFirst()
             .orElseThrow();
-    boolean wildcard = Set.of("", "0.0.0.0", "::").contains(endpoint.host());
+    if (endpoint.port() == 0) {
+      throw new ConfigException(
+          "listeners: " + endpoint + " cannot be a voter's address. Give it a fixed port");
+    }
     return new QuorumVoter(
-        nodeId, new HostPort(wildcard ? "localhost" : endpoint.host(), endpoint.port()));
+        nodeId,
+        new HostPort(isWildcard(endpoint) ? "localhost" : endpoint.host(), endpoint.port()));
   }
 }

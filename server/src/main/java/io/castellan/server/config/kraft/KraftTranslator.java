@@ -36,17 +36,6 @@ final class KraftTranslator {
   private static final String STANDARD_AUTHORIZER =
       "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-  /** The KRaft keys that have an effect in a KRaft-style config. */
-  private static final Set<String> OBEYED =
-      Set.of(
-          "process.roles",
-          "controller.listener.names",
-          KraftProperties.VOTERS,
-          KraftProperties.BOOTSTRAP_SERVERS,
-          "metadata.log.dir",
-          "broker.session.timeout.ms",
-          "sasl.mechanism.controller.protocol");
-
   private final Settings settings;
   private final KraftProperties node;
   private final List<QuorumVoter> voters;
@@ -72,8 +61,7 @@ final class KraftTranslator {
     entries.put(
         "zookeeper.connect",
         controllers(node, voters).stream()
-            // The only controller may have port 0. Its broker connects in process.
-            .map(address -> address.port() == 0 ? address.host() : address.toString())
+            .map(HostPort::toString)
             .collect(Collectors.joining(",")));
     entries.put(
         "zookeeper.session.timeout.ms",
@@ -108,7 +96,9 @@ final class KraftTranslator {
   }
 
   private static boolean isZooKeeperKey(String key) {
-    return key.startsWith("zookeeper.") || key.startsWith("authorizer.zookeeper.");
+    return key.startsWith("zookeeper.")
+        || key.startsWith("authorizer.zookeeper.")
+        || key.equals("inter.broker.protocol.version");
   }
 
   private void checkInterBrokerListener() {
@@ -180,12 +170,7 @@ final class KraftTranslator {
                 BrokerProperties.withEntries(settings, entriesWithEffect()), broker.listeners());
     Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
     withoutEffect.putAll(report.withoutEffect());
-    withoutEffect.computeIfPresent(
-        KeyEffect.KRAFT,
-        (effect, keys) -> {
-          keys.removeAll(OBEYED);
-          return keys.isEmpty() ? null : keys;
-        });
+    withoutEffect.remove(KeyEffect.KRAFT_STYLE_ONLY);
     List<String> zooKeeperKeys =
         settings.originals().keySet().stream().filter(KraftTranslator::isZooKeeperKey).toList();
     if (!zooKeeperKeys.isEmpty()) {

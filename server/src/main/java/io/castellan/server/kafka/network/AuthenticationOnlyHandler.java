@@ -40,6 +40,7 @@ public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapte
   private final KafkaConnectionAuthenticator authenticator;
   private final KafkaFrameDecoder frames;
   private final Codecs codecs;
+  private boolean tokenWaiting;
 
   private AuthenticationOnlyHandler(
       KafkaConnectionAuthenticator authenticator, int maxFrameBytes, Codecs codecs) {
@@ -133,11 +134,18 @@ public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapte
 
   private void onAuthenticate(
       ChannelHandlerContext context, RequestHeader header, SaslAuthenticate.Request request) {
+    if (tokenWaiting) {
+      // A client must wait for the response. Queuing its further tokens would take unbounded
+      // memory.
+      context.close();
+      return;
+    }
     byte[] clientToken = request.authBytes().toByteArray();
     CompletionStage<?> prepared = authenticator.prepare(clientToken);
     if (prepared == null) {
       authenticate(context, header, clientToken);
     } else {
+      tokenWaiting = true;
       prepared.whenCompleteAsync(
           (result, failure) -> authenticate(context, header, clientToken), context.executor());
     }
@@ -145,9 +153,8 @@ public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapte
 
   private void authenticate(
       ChannelHandlerContext context, RequestHeader header, byte[] clientToken) {
-    if (!authenticator.expectsSaslAuthenticate()) {
-      // A pipelined request ended the exchange while this one was waiting.
-      context.close();
+    tokenWaiting = false;
+    if (!context.channel().isOpen()) {
       return;
     }
     try {

@@ -142,8 +142,13 @@ class KraftConfigTest {
   @Test
   void unformattedControllerDoesNotFormAClusterOfItsOwnIfItNamesAnotherController() {
     entries.remove("controller.quorum.voters");
-    entries.put("controller.quorum.bootstrap.servers", "controller-1:9093");
-    assertRejected("A controller cannot join a running quorum");
+    entries.put("controller.quorum.bootstrap.servers", "127.0.0.1:9093");
+    assertTrue(KraftConfig.of(entries).isOnlyController());
+
+    for (String servers : List.of("192.0.2.1:9093", "localhost:9094", "localhost:9093,b:9093")) {
+      entries.put("controller.quorum.bootstrap.servers", servers);
+      assertRejected("A controller cannot join a running quorum");
+    }
   }
 
   @Test

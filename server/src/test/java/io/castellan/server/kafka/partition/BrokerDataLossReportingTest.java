@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.HostCrashDetector;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -96,6 +97,17 @@ class BrokerDataLossReportingTest {
     restartTwiceWithoutController(List.of(new TopicPartition("t", 0)));
     assertPossibleDataLoss(true);
     assertPossibleDataLoss(false);
+  }
+
+  @Test
+  void replacedDiskFlagsDataLossAlthoughItWasFormattedForAKraftStyleConfig() throws Exception {
+    Files.writeString(
+        root.resolve(KraftMetaProperties.FILE),
+        KraftMetaProperties.NONE.ownedBy(1, "cluster", "metadata", List.of()).text());
+    restartTwiceWithoutController(List.of(new TopicPartition("t", 0)));
+    assertPossibleDataLoss(true);
+    assertPossibleDataLoss(false);
+    assertEquals(KraftMetaProperties.VERSION, KraftMetaProperties.read(root).version());
   }
 
   @Test
