@@ -1,0 +1,47 @@
+# The Castellan image. Build it from the root of the repository:
+#   docker build -f config/docker/Dockerfile -t castellan:0.1.0-SNAPSHOT .
+
+# Debian or Ubuntu images. Java and Maven are installed unless the image already has them.
+ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
+ARG BUILD_IMAGE=${BASE_IMAGE}
+
+FROM ${BUILD_IMAGE} AS build
+# With PREBUILT=true, the release archive in server/target is used instead of building one.
+ARG PREBUILT=false
+RUN [ "$PREBUILT" = true ] || command -v mvn || { \
+      apt-get update && \
+      DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jdk-headless maven && \
+      rm -rf /var/lib/apt/lists/*; }
+WORKDIR /src
+COPY . .
+RUN --mount=type=cache,target=/root/.m2/repository --mount=type=secret,id=maven-settings,target=/root/.m2/settings.xml \
+    [ "$PREBUILT" = true ] || { rm -rf server/target && mvn -B -ntp -Dquick -DskipTests -pl server -am package; }
+RUN mkdir /archive && tar -xzf server/target/castellan-*.tar.gz -C /archive --strip-components=1 --no-same-owner
+
+FROM ${BASE_IMAGE}
+# The health checks of existing compose files call nc and curl. The Helm chart's start script calls openssl.
+RUN apt-get update && \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl netcat-openbsd openssl tini && \
+    { command -v java || DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless; } && \
+    rm -rf /var/lib/apt/lists/*
+
+COPY --from=build /archive /opt/castellan
+# The first command creates the class data archive, which is only valid for this Java and these paths.
+RUN --mount=type=secret,id=maven-settings,target=/root/.m2/settings.xml \
+    /opt/castellan/bin/castellan version && \
+    /opt/castellan/bin/castellan tools install --system
+
+COPY config/docker/bin config/docker/install.sh /opt/castellan/docker/
+RUN chmod -R a+rX /opt/castellan/docker && bash /opt/castellan/docker/install.sh
+
+LABEL org.opencontainers.image.title="Castellan" \
+      org.opencontainers.image.description="One server for the Apache ZooKeeper and Apache Kafka protocols"
+ENV CASTELLAN_DATA_DIR=/var/lib/castellan LANG=C.UTF-8
+# Numeric, so that Kubernetes can verify runAsNonRoot.
+USER 1000:1000
+WORKDIR /var/lib/castellan
+VOLUME /var/lib/castellan
+EXPOSE 2181 9092
+HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["castellan-health"]
+# tini forwards SIGTERM from the first moment on; a shell or a starting JVM would ignore it as process 1.
+ENTRYPOINT ["tini", "--", "castellan-entrypoint"]
