@@ -1,0 +1,110 @@
+#!/usr/bin/env bash
+# Completes a pod's configuration with what a manifest cannot hold: the pod's own external address, and the contents of Secrets.
+# Credentials go only into this process's environment and into /run/castellan, which is in memory.
+set -euo pipefail
+shopt -s nullglob inherit_errexit
+
+readonly SECRETS=/etc/castellan
+readonly KEY_STORE=/run/castellan/keystore.pem
+readonly JAAS_FILE=/run/castellan/jaas.conf
+readonly NODE_USER=castellan-node
+
+fail() {
+  echo "castellan: $1" >&2
+  exit 2
+}
+
+advertise_external_listener() {
+  local addresses ordinal=${POD_NAME##*-} address host
+  read -r -a addresses <<<"$EXTERNAL_ADDRESSES"
+  address=${addresses[ordinal]:-}
+  [ -n "$address" ] || fail "pod $POD_NAME is not one of the ${#addresses[@]} that the chart was installed with. Scale the StatefulSet back"
+  host=${address%:*}
+  [[ $host != *:* ]] || address=[$host]:${address##*:}
+  export KAFKA_ADVERTISED_LISTENERS+=",EXTERNAL://$address"
+}
+
+# The server reads one PEM file with a PKCS#8 key. cert-manager writes PKCS#1 by default.
+print_key_store() {
+  openssl pkey -in "$SECRETS/tls/tls.key" -passin pass: 2>/dev/null && cat "$SECRETS/tls/tls.crt"
+}
+
+key_matches_certificate() {
+  local public_key
+  public_key=$(openssl pkey -in "$1" -pubout 2>/dev/null) && [ "$public_key" = "$(openssl x509 -in "$1" -noout -pubkey 2>/dev/null)" ]
+}
+
+# Replaces the key store if the Secret holds a different, usable key pair.
+update_key_store() {
+  print_key_store >"$KEY_STORE.new" && key_matches_certificate "$KEY_STORE.new" || return 1
+  cmp -s "$KEY_STORE.new" "$KEY_STORE" || mv "$KEY_STORE.new" "$KEY_STORE"
+}
+
+configure_tls() {
+  local file
+  for file in tls.crt tls.key ca.crt; do
+    [ -s "$SECRETS/tls/$file" ] || fail "the Secret in tls.existingSecret has no $file. It needs tls.crt, tls.key and ca.crt"
+  done
+  update_key_store || fail "tls.key in the Secret in tls.existingSecret is not the unencrypted PEM key of tls.crt. Correct the Secret"
+  # The kubelet updates the mounted Secret when the certificate is renewed, and the server reloads a key store that has changed.
+  (while sleep 30; do
+    update_key_store || echo "castellan: keeping the current certificate, because tls.key in the updated Secret does not match tls.crt" >&2
+  done &)
+}
+
+# user_options DIRECTORY VALUE_NAME: prints the JAAS option user_NAME="PASSWORD" for each key of a mounted Secret.
+user_options() {
+  local file user password files=("$1"/*)
+  [ ${#files[@]} -gt 0 ] || fail "the Secret in $2 is empty. Add one key per user, whose value is the password"
+  for file in "${files[@]}"; do
+    user=${file##*/}
+    password=$(<"$file")
+    [ "$user" != $NODE_USER ] || fail "the Secret in $2 has the user $NODE_USER, which is reserved for the nodes. Rename it"
+    [[ -n $password && $password != *[$'\r\n']* ]] || fail "the password of $user in the Secret in $2 is empty or has a line break. Change it"
+    password=${password//\\/\\\\}
+    printf ' user_%s="%s"' "$user" "${password//\"/\\\"}"
+  done
+}
+
+# node_password PURPOSE: derives a password from the cluster Secret. Without TLS the brokers send theirs in clear text, and it must
+# not also admit an eavesdropper to the ensemble.
+node_password() {
+  local digest
+  digest=$(printf '%s:%s' "$1" "$(<"$SECRETS/cluster/password")" | sha256sum)
+  printf '%s' "${digest%% *}"
+}
+
+configure_kafka_sasl() {
+  local module="org.apache.kafka.common.security.plain.PlainLoginModule required" password users listener
+  password=$(node_password kafka)
+  export KAFKA_LISTENER_NAME_INTERNAL_PLAIN_SASL_JAAS_CONFIG="$module username=\"$NODE_USER\" password=\"$password\" user_$NODE_USER=\"$password\";"
+  [ -d "$SECRETS/kafka-users" ] || return 0
+  users=$(user_options "$SECRETS/kafka-users" sasl.existingSecret)
+  for listener in CLIENT ${EXTERNAL_ADDRESSES:+EXTERNAL}; do
+    export "KAFKA_LISTENER_NAME_${listener}_PLAIN_SASL_JAAS_CONFIG=$module$users;"
+  done
+  echo "KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required; };" >>"$JAAS_FILE"
+}
+
+configure_zookeeper_sasl() {
+  local module="org.apache.zookeeper.server.auth.DigestLoginModule required" password users
+  password=$(node_password zookeeper)
+  printf '%s\n' "QuorumServer { $module user_$NODE_USER=\"$password\"; };" \
+    "QuorumLearner { $module username=\"$NODE_USER\" password=\"$password\"; };" >>"$JAAS_FILE"
+  [ -d "$SECRETS/zookeeper-users" ] || return 0
+  users=$(user_options "$SECRETS/zookeeper-users" zookeeper.existingSecret)
+  [[ $users != *\$\{* ]] || fail "a password in the Secret in zookeeper.existingSecret contains \${, which a JAAS file cannot hold. Change it"
+  printf '%s\n' "Server { $module user_$NODE_USER=\"$password\"$users; };" \
+    "Client { $module username=\"$NODE_USER\" password=\"$password\"; };" >>"$JAAS_FILE"
+}
+
+[ -z "${EXTERNAL_ADDRESSES:-}" ] || advertise_external_listener
+[ ! -d "$SECRETS/tls" ] || configure_tls
+if [ -d "$SECRETS/cluster" ]; then
+  [ -s "$SECRETS/cluster/password" ] || fail "the Secret in clusterSecret has no password. Add the key \"password\" with a long random value"
+  : >"$JAAS_FILE"
+  configure_kafka_sasl
+  configure_zookeeper_sasl
+  export CASTELLAN_OPTS="-Djava.security.auth.login.config=$JAAS_FILE ${CASTELLAN_OPTS:-}"
+fi
+exec castellan-entrypoint castellan run --from-env

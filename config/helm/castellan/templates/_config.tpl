@@ -1,0 +1,161 @@
+{{/* The broker keys that follow from the chart's values, as YAML. "config" cannot set them. */}}
+{{- define "castellan.managedBrokerConfig" -}}
+{{- $host := printf "$(POD_NAME).%s" (include "castellan.podDomain" .) -}}
+{{- $client := include "castellan.clientProtocol" . -}}
+{{- $secured := include "castellan.secured" . -}}
+{{- $internal := printf "%s%s" (ternary "SASL_" "" (not (empty $secured))) (ternary "SSL" "PLAINTEXT" .Values.tls.enabled) -}}
+{{- $external := .Values.external.enabled -}}
+broker.id: $(POD_NAME)
+log.dirs: /var/lib/castellan/kafka
+zookeeper.connect: localhost:2181
+listeners: CLIENT://:9092,INTERNAL://:9093{{ if $external }},EXTERNAL://:9094{{ end }}
+advertised.listeners: CLIENT://{{ $host }}:9092,INTERNAL://{{ $host }}:9093
+listener.security.protocol.map: CLIENT:{{ $client }},INTERNAL:{{ $internal }}{{ if $external }},EXTERNAL:{{ $client }}{{ end }}
+inter.broker.listener.name: INTERNAL
+{{- if $secured }}
+sasl.mechanism.inter.broker.protocol: PLAIN
+listener.name.internal.sasl.enabled.mechanisms: PLAIN
+{{- end }}
+{{- if .Values.sasl.enabled }}
+sasl.enabled.mechanisms: {{ join "," .Values.sasl.mechanisms }}
+{{- end }}
+{{- if .Values.tls.enabled }}
+ssl.keystore.type: PEM
+ssl.keystore.location: /run/castellan/keystore.pem
+ssl.truststore.type: PEM
+ssl.truststore.location: /etc/castellan/tls/ca.crt
+listener.name.client.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- if $external }}
+listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- end }}
+{{- end }}
+{{- if .Values.acls.enabled }}
+authorizer.class.name: kafka.security.authorizer.AclAuthorizer
+super.users: {{ prepend .Values.acls.superUsers "User:castellan-node" | join ";" | quote }}
+{{- end }}
+{{- end -}}
+
+{{/* The broker keys that "config" may override. */}}
+{{- define "castellan.defaultBrokerConfig" -}}
+{{- $replicas := int .Values.replicaCount -}}
+{{- $minIsr := min $replicas 2 -}}
+default.replication.factor: {{ $replicas }}
+min.insync.replicas: {{ $minIsr }}
+offsets.topic.replication.factor: {{ $replicas }}
+transaction.state.log.replication.factor: {{ $replicas }}
+transaction.state.log.min.isr: {{ $minIsr }}
+share.coordinator.state.topic.replication.factor: {{ $replicas }}
+share.coordinator.state.topic.min.isr: {{ $minIsr }}
+{{- end -}}
+
+{{/* The zoo.cfg keys that follow from the chart's values, as YAML. "zookeeper.config" cannot set them. */}}
+{{- define "castellan.managedZooKeeperConfig" -}}
+{{- $port := include "castellan.zookeeperPort" . -}}
+{{- $ensemble := gt (int .Values.replicaCount) 1 -}}
+clientPort: 2181
+{{- if $ensemble }}
+# A new pod's DNS name may still resolve to the address of its predecessor, which it cannot bind.
+quorumListenOnAllIPs: true
+{{- end }}
+{{- if include "castellan.secured" . }}
+# Whoever can write to ZooKeeper, or join its ensemble, controls Kafka's users and ACLs.
+admin.enableServer: false
+{{- if ne $port "2181" }}
+clientPortAddress: 127.0.0.1
+{{- end }}
+{{- if $port }}
+authProvider.sasl: org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+sessionRequireClientSASLAuth: true
+{{- end }}
+{{- if eq $port "2281" }}
+secureClientPort: 2281
+ssl.keyStore.location: /run/castellan/keystore.pem
+ssl.trustStore.location: /etc/castellan/tls/ca.crt
+ssl.trustStore.type: PEM
+ssl.clientAuth: none
+client.certReload: true
+{{- end }}
+{{- if $ensemble }}
+quorum.auth.enableSasl: true
+quorum.auth.serverRequireSasl: true
+quorum.auth.learnerRequireSasl: true
+{{- if .Values.tls.enabled }}
+sslQuorum: true
+sslQuorumReloadCertFiles: true
+ssl.quorum.keyStore.location: /run/castellan/keystore.pem
+ssl.quorum.trustStore.location: /etc/castellan/tls/ca.crt
+ssl.quorum.trustStore.type: PEM
+# SASL authenticates the members. A certificate would not: one CA often signs for the whole Kubernetes cluster.
+ssl.quorum.clientAuth: none
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "castellan.defaultZooKeeperConfig" -}}
+tickTime: 2000
+initLimit: 10
+syncLimit: 5
+autopurge.snapRetainCount: 3
+autopurge.purgeInterval: 1
+4lw.commands.whitelist: srvr,ruok,mntr
+{{- end -}}
+
+{{/* The container's environment. Kubernetes expands $(NAME) in a value, and reads $$ as $. */}}
+{{- define "castellan.env" -}}
+- name: POD_NAME
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.name
+{{- if .Values.external.enabled }}
+- name: NODE_IP
+  valueFrom:
+    fieldRef:
+      fieldPath: status.hostIP
+{{- $addresses := list }}
+{{- range $ordinal := until (int .Values.replicaCount) }}
+{{- $pod := list $ $ordinal }}
+{{- $addresses = append $addresses (printf "%s:%s" (include "castellan.externalHost" $pod) (include "castellan.externalPort" $pod)) }}
+{{- end }}
+- name: EXTERNAL_ADDRESSES
+  value: {{ join " " $addresses | quote }}
+{{- end }}
+{{- /* A replaced pod has a new address, so DNS results must not be cached for the JVM's default of 30 s. */}}
+- name: CASTELLAN_OPTS
+  value: {{ printf "-Dsun.net.inetaddr.ttl=5 -Dsun.net.inetaddr.negative.ttl=1 %s" .Values.jvmOptions | trim | quote }}
+- name: ZOO_DATA_DIR
+  value: /var/lib/zookeeper/data
+- name: ZOO_DATA_LOG_DIR
+  value: /var/lib/zookeeper/log
+{{- if gt (int .Values.replicaCount) 1 }}
+{{- $servers := list }}
+{{- range $ordinal := until (int .Values.replicaCount) }}
+{{- $servers = append $servers (printf "%s-%d.%s" (include "castellan.fullname" $) $ordinal (include "castellan.podDomain" $)) }}
+{{- end }}
+- name: ZOO_MY_ID
+  value: $(POD_NAME)
+- name: ZOO_SERVERS
+  value: {{ join "," $servers | quote }}
+{{- end }}
+{{- $zooKeeper := include "castellan.defaultZooKeeperConfig" . | fromYaml }}
+{{- range $key, $value := .Values.zookeeper.config }}
+{{- $_ := set $zooKeeper $key $value }}
+{{- end }}
+{{- $entries := list }}
+{{- range $key, $value := mergeOverwrite $zooKeeper (include "castellan.managedZooKeeperConfig" . | fromYaml) }}
+{{- $entries = append $entries (printf "%s=%s" $key (include "castellan.configValue" $value | replace "$" "$$")) }}
+{{- end }}
+- name: ZOO_CFG_EXTRA
+  value: {{ join " " $entries | quote }}
+{{- $broker := include "castellan.defaultBrokerConfig" . | fromYaml }}
+{{- range $key, $value := .Values.config }}
+{{- $_ := set $broker $key (include "castellan.configValue" $value | replace "$" "$$") }}
+{{- end }}
+{{- range $key, $value := mergeOverwrite $broker (include "castellan.managedBrokerConfig" . | fromYaml) }}
+- name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
+  value: {{ include "castellan.configValue" $value | quote }}
+{{- end }}
+{{- with .Values.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}

@@ -1,0 +1,70 @@
+{{/* At most 52 characters, because Kubernetes and this chart append up to 11 to make names and labels of at most 63. */}}
+{{- define "castellan.fullname" -}}
+{{- $name := ternary .Release.Name (printf "%s-castellan" .Release.Name) (contains "castellan" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $name | replace "." "-" | trunc 52 | trimSuffix "-" -}}
+{{- end -}}
+
+{{- define "castellan.selectorLabels" -}}
+app.kubernetes.io/name: castellan
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "castellan.labels" -}}
+{{ include "castellan.selectorLabels" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end -}}
+
+{{- define "castellan.image" -}}
+{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- end -}}
+
+{{/* The DNS name of a pod is its name, a dot and this domain. */}}
+{{- define "castellan.podDomain" -}}
+{{ include "castellan.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end -}}
+
+{{- define "castellan.clusterSecret" -}}
+{{ .Values.clusterSecret | default (printf "%s-cluster" (include "castellan.fullname" .)) }}
+{{- end -}}
+
+{{/* The conditions below print "true" or nothing. */}}
+{{- define "castellan.secured" -}}
+{{ if or .Values.tls.enabled .Values.sasl.enabled }}true{{ end }}
+{{- end -}}
+
+{{- define "castellan.authenticatesClients" -}}
+{{ if or .Values.sasl.enabled (and .Values.tls.enabled (eq .Values.tls.clientAuth "required")) }}true{{ end }}
+{{- end -}}
+
+{{- define "castellan.needsStartScript" -}}
+{{ if or (include "castellan.secured" .) .Values.external.enabled }}true{{ end }}
+{{- end -}}
+
+{{/* The ZooKeeper port that other pods can reach, or nothing. */}}
+{{- define "castellan.zookeeperPort" -}}
+{{- if not (include "castellan.secured" .) }}2181
+{{- else if .Values.zookeeper.existingSecret }}{{ ternary 2281 2181 .Values.tls.enabled }}
+{{- end -}}
+{{- end -}}
+
+{{- define "castellan.clientProtocol" -}}
+{{ if .Values.sasl.enabled }}SASL_{{ end }}{{ ternary "SSL" "PLAINTEXT" .Values.tls.enabled }}
+{{- end -}}
+
+{{/* The host that a pod advertises to external clients. Takes a list of the root context and the pod's ordinal. */}}
+{{- define "castellan.externalHost" -}}
+{{- $hosts := (first .).Values.external.hosts -}}
+{{- if $hosts }}{{ index $hosts (mod (last .) (len $hosts)) }}{{ else }}$(NODE_IP){{ end -}}
+{{- end -}}
+
+{{- define "castellan.externalPort" -}}
+{{- $external := (first .).Values.external -}}
+{{- if eq $external.type "NodePort" }}{{ add $external.firstNodePort (last .) }}{{ else }}{{ int $external.port }}{{ end -}}
+{{- end -}}
+
+{{/* A config value as text. Helm reads numbers as floats, which toString would print as 1.073741824e+09. */}}
+{{- define "castellan.configValue" -}}
+{{- if kindIs "string" . }}{{ . }}{{ else }}{{ toJson . }}{{ end -}}
+{{- end -}}

@@ -1,0 +1,75 @@
+{{/* The rules that span several values. values.schema.json checks each value by itself. */}}
+{{- define "castellan.validate" -}}
+{{- $replicas := int .Values.replicaCount -}}
+{{- $secured := include "castellan.secured" . -}}
+
+{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) -}}
+{{- fail "tls.enabled is true, but tls.existingSecret is empty. Name a Secret with tls.crt, tls.key and ca.crt" -}}
+{{- end -}}
+{{- if and (not .Values.tls.enabled) (or .Values.tls.existingSecret (ne .Values.tls.clientAuth "none")) -}}
+{{- fail "tls.existingSecret or tls.clientAuth is set, but tls.enabled is false, so nothing would be encrypted. Set tls.enabled=true" -}}
+{{- end -}}
+{{- if and .Values.sasl.enabled (not .Values.sasl.existingSecret) -}}
+{{- fail "sasl.enabled is true, but sasl.existingSecret is empty. Name a Secret with one key per user, whose value is the password" -}}
+{{- end -}}
+{{- if and (not .Values.sasl.enabled) .Values.sasl.existingSecret -}}
+{{- fail "sasl.existingSecret is set, but sasl.enabled is false, so no client would be authenticated. Set sasl.enabled=true" -}}
+{{- end -}}
+{{- if and .Values.acls.enabled (not (include "castellan.authenticatesClients" .)) -}}
+{{- fail "acls.enabled is true, but clients are not authenticated. Set sasl.enabled=true or tls.clientAuth=required" -}}
+{{- end -}}
+{{- if and .Values.acls.enabled (not .Values.acls.superUsers) -}}
+{{- fail "acls.enabled is true, but acls.superUsers is empty, so no client could create the first ACL. Add a principal such as User:admin" -}}
+{{- end -}}
+{{- if and .Values.zookeeper.existingSecret (not $secured) -}}
+{{- fail "zookeeper.existingSecret is set, but the Kafka side is open. Also set sasl.enabled=true or tls.enabled=true" -}}
+{{- end -}}
+
+{{- with .Values.external -}}
+{{- if .enabled -}}
+{{- $hosts := len .hosts -}}
+{{- if and (eq .type "LoadBalancer") (ne (len (uniq .hosts)) $replicas | or (ne $hosts $replicas)) -}}
+{{- fail (printf "external.type is LoadBalancer, so external.hosts needs %d different entries: the DNS name or address of each pod's load balancer" $replicas) -}}
+{{- end -}}
+{{- if and (gt $hosts 1) (ne $hosts $replicas) -}}
+{{- fail (printf "external.hosts has %d entries, but replicaCount is %d. List one host per pod, or one for all pods" $hosts $replicas) -}}
+{{- end -}}
+{{- if and .loadBalancerIPs (ne (len .loadBalancerIPs) $replicas) -}}
+{{- fail (printf "external.loadBalancerIPs has %d entries, but replicaCount is %d. List one address per pod" (len .loadBalancerIPs) $replicas) -}}
+{{- end -}}
+{{- if and (eq .type "NodePort") .loadBalancerSourceRanges -}}
+{{- fail "external.loadBalancerSourceRanges does not restrict a NodePort. Remove it, or set external.type=LoadBalancer" -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- $managed := include "castellan.managedBrokerConfig" . | fromYaml -}}
+{{- range $key, $value := .Values.config -}}
+{{- if or (hasKey $managed $key) (has $key (list "log.dir" "node.id" "process.roles" "ssl.client.auth")) -}}
+{{- fail (printf "config sets %s, which the chart manages. Remove it, and use the tls, sasl, acls and external values" $key) -}}
+{{- end -}}
+{{- if regexMatch "(password|secret|secret\\.key|master\\.key|jaas\\.config|keystore\\.key)$" $key -}}
+{{- fail (printf "config sets %s, which would be readable in the pod's manifest. Set it in extraEnv with a secretKeyRef" $key) -}}
+{{- end -}}
+{{- end -}}
+{{- $managed = include "castellan.managedZooKeeperConfig" . | fromYaml -}}
+{{- range $key, $value := .Values.zookeeper.config -}}
+{{- if or (hasKey $managed $key) (regexMatch "^(server\\.|dataDir$|dataLogDir$|secureClientPort|reconfigEnabled$)" $key) -}}
+{{- fail (printf "zookeeper.config sets %s, which the chart manages. Remove it" $key) -}}
+{{- end -}}
+{{- if regexMatch "(?i)(password|superDigest)$" $key -}}
+{{- fail (printf "zookeeper.config sets %s, which would be readable in the pod's manifest. Set it in extraEnv with a secretKeyRef" $key) -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* Two new, empty members would form a quorum and replace the data of the first. Its volumes outlive "helm uninstall". */ -}}
+{{- $name := include "castellan.fullname" . -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "zookeeper-%s-0" $name) -}}
+{{- range $labels := list (dig "spec" "selector" "matchLabels" dict $installed) (dig "metadata" "labels" dict $claim) -}}
+{{- $size := get $labels "castellan.io/ensemble-size" -}}
+{{- if and $size (ne $size (toString $replicas)) -}}
+{{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose ZooKeeper's data. Set replicaCount=%s, or install under another name" $replicas $name $size $size) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,46 @@
+{{- $name := include "castellan.fullname" . -}}
+# The address that clients bootstrap from.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "castellan.labels" . | nindent 4 }}
+spec:
+  selector:
+    {{- include "castellan.selectorLabels" . | nindent 4 }}
+    {{- if eq (int .Values.replicaCount) 1 }}
+    # A pod added with "kubectl scale" would be a separate cluster, so it must not get clients.
+    statefulset.kubernetes.io/pod-name: {{ $name }}-0
+    {{- end }}
+  ports:
+    - {name: tcp-kafka, port: 9092, targetPort: kafka}
+    {{- with include "castellan.zookeeperPort" . }}
+    - {name: tcp-zookeeper, port: {{ . }}, targetPort: zookeeper}
+    {{- end }}
+---
+# Gives each pod its DNS name.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}-headless
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "castellan.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  # The members have to find each other before they can be ready.
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "castellan.selectorLabels" . | nindent 4 }}
+  ports:
+    - {name: tcp-kafka, port: 9092, targetPort: kafka}
+    - {name: tcp-kafka-internal, port: 9093, targetPort: kafka-internal}
+    {{- with include "castellan.zookeeperPort" . }}
+    - {name: tcp-zookeeper, port: {{ . }}, targetPort: zookeeper}
+    {{- end }}
+    {{- if gt (int .Values.replicaCount) 1 }}
+    - {name: tcp-quorum, port: 2888, targetPort: quorum}
+    - {name: tcp-election, port: 3888, targetPort: election}
+    {{- end }}

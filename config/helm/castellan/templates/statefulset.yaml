@@ -1,0 +1,166 @@
+{{- include "castellan.validate" . -}}
+{{- $name := include "castellan.fullname" . -}}
+{{- $secured := include "castellan.secured" . -}}
+{{- $startScript := include "castellan.needsStartScript" . -}}
+{{- $secrets := dict -}}
+{{- if $secured }}{{ $_ := set $secrets "cluster" (include "castellan.clusterSecret" .) }}{{ end -}}
+{{- with .Values.tls.existingSecret }}{{ $_ := set $secrets "tls" . }}{{ end -}}
+{{- with .Values.sasl.existingSecret }}{{ $_ := set $secrets "kafka-users" . }}{{ end -}}
+{{- with .Values.zookeeper.existingSecret }}{{ $_ := set $secrets "zookeeper-users" . }}{{ end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "castellan.labels" . | nindent 4 }}
+spec:
+  replicas: {{ int .Values.replicaCount }}
+  serviceName: {{ $name }}-headless
+  # A pod is ready only with a quorum, so the first pod must not be ready before the second is created.
+  podManagementPolicy: Parallel
+  updateStrategy:
+    type: RollingUpdate
+  minReadySeconds: {{ int .Values.minReadySeconds }}
+  selector:
+    matchLabels:
+      {{- include "castellan.selectorLabels" . | nindent 6 }}
+      # A selector is immutable, so Kubernetes rejects a change of replicaCount.
+      castellan.io/ensemble-size: {{ int .Values.replicaCount | quote }}
+  template:
+    metadata:
+      labels:
+        {{- include "castellan.labels" . | nindent 8 }}
+        castellan.io/ensemble-size: {{ int .Values.replicaCount | quote }}
+        {{- with .Values.podLabels }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- $annotations := deepCopy .Values.podAnnotations }}
+      {{- if $startScript }}
+      {{- $_ := set $annotations "checksum/start-script" (.Files.Get "files/start.sh" | sha256sum) }}
+      {{- end }}
+      {{- with $annotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      {{- range $key := list "imagePullSecrets" "nodeSelector" "priorityClassName" "serviceAccountName" "tolerations" "topologySpreadConstraints" "affinity" }}
+      {{- with get $.Values $key }}
+      {{- dict $key . | toYaml | nindent 6 }}
+      {{- end }}
+      {{- end }}
+      {{- if not .Values.affinity }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    {{- include "castellan.selectorLabels" . | nindent 20 }}
+      {{- end }}
+      securityContext:
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      containers:
+        - name: castellan
+          image: {{ include "castellan.image" . | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if $startScript }}
+          args: [bash, /etc/castellan/chart/start.sh]
+          {{- else }}
+          args: [castellan, run, --from-env]
+          {{- end }}
+          env:
+            {{- include "castellan.env" . | nindent 12 }}
+          ports:
+            - {name: kafka, containerPort: 9092}
+            - {name: kafka-internal, containerPort: 9093}
+            {{- if .Values.external.enabled }}
+            - {name: kafka-external, containerPort: 9094}
+            {{- end }}
+            {{- with include "castellan.zookeeperPort" . }}
+            - {name: zookeeper, containerPort: {{ . }}}
+            {{- end }}
+            {{- if gt (int .Values.replicaCount) 1 }}
+            - {name: quorum, containerPort: 2888}
+            - {name: election, containerPort: 3888}
+            {{- end }}
+          readinessProbe:
+            exec:
+              command: [castellan-health, ready]
+            periodSeconds: 5
+            timeoutSeconds: 10
+            failureThreshold: 3
+          # Passes while the server waits for a quorum or recovers its logs, so no startup probe has to limit that time.
+          livenessProbe:
+            exec:
+              command: [castellan-health, live]
+            periodSeconds: 10
+            timeoutSeconds: 10
+            failureThreshold: 6
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            {{- toYaml .Values.securityContext | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/castellan}
+            - {name: zookeeper, mountPath: /var/lib/zookeeper}
+            - {name: tmp, mountPath: /tmp}
+            {{- if $startScript }}
+            - {name: chart, mountPath: /etc/castellan/chart, readOnly: true}
+            {{- end }}
+            {{- if $secured }}
+            - {name: credentials, mountPath: /run/castellan}
+            {{- end }}
+            {{- range $volume, $secret := $secrets }}
+            - {name: {{ $volume }}, mountPath: /etc/castellan/{{ $volume }}, readOnly: true}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+      volumes:
+        - name: tmp
+          emptyDir: {}
+        {{- if not .Values.persistence.enabled }}
+        - name: data
+          emptyDir: {}
+        - name: zookeeper
+          emptyDir: {}
+        {{- end }}
+        {{- if $startScript }}
+        - name: chart
+          configMap:
+            name: {{ $name }}-start
+        {{- end }}
+        {{- if $secured }}
+        - name: credentials
+          emptyDir: {medium: Memory, sizeLimit: 4Mi}
+        {{- end }}
+        {{- range $volume, $secret := $secrets }}
+        - name: {{ $volume }}
+          secret:
+            secretName: {{ $secret | quote }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+  {{- if .Values.persistence.enabled }}
+  volumeClaimTemplates:
+    {{- range $volume, $size := dict "data" .Values.persistence.size "zookeeper" .Values.persistence.zookeeperSize }}
+    - metadata:
+        name: {{ $volume }}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $.Values.persistence.storageClass }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ $size | quote }}
+    {{- end }}
+  {{- end }}

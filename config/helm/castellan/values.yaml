@@ -1,0 +1,112 @@
+# 1 or 3. It is also the size of the ZooKeeper ensemble, and cannot be changed after the installation.
+replicaCount: 3
+
+image:
+  # Build the image from config/docker/Dockerfile and push it to your registry.
+  repository: castellan
+  # The default is the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Keys of server.properties, such as "num.partitions: 3". Put secrets in extraEnv instead, with a secretKeyRef.
+config: {}
+
+zookeeper:
+  # Keys of zoo.cfg, such as "maxClientCnxns: 200".
+  config: {}
+  # With tls or sasl, ZooKeeper accepts clients only from inside its own pod. To open it to others, name a Secret with one key per
+  # user, whose value is the password. These users can change Kafka's metadata, ACLs included.
+  existingSecret: ""
+
+tls:
+  enabled: false
+  # A Secret with tls.crt, tls.key and ca.crt in PEM format, as cert-manager writes it.
+  existingSecret: ""
+  # Whether Kafka clients need a certificate: none, requested or required.
+  clientAuth: none
+
+sasl:
+  enabled: false
+  # A Secret with one key per PLAIN user, whose value is the password. SCRAM users are created with kafka-configs.sh.
+  existingSecret: ""
+  mechanisms: [PLAIN, SCRAM-SHA-512]
+
+acls:
+  enabled: false
+  # Principals that need no ACL, such as User:admin.
+  superUsers: []
+
+# With tls or sasl, the nodes authenticate to each other with the key "password" of this Secret. If it is empty, the chart generates
+# one. Set it if you render the chart without access to the cluster (helm template, Argo CD), or each render has a new password.
+clusterSecret: ""
+
+# A listener for clients outside Kubernetes, with one Service per pod. It has the same TLS and SASL settings as the one inside.
+external:
+  enabled: false
+  # NodePort or LoadBalancer.
+  type: NodePort
+  # The host name or address that each pod advertises. LoadBalancer needs one per pod. NodePort takes one per pod, one for all pods,
+  # or none for the IP address of the pod's node.
+  hosts: []
+  # NodePort: pod N gets this port plus N.
+  firstNodePort: 30092
+  # LoadBalancer: the port, the fixed address of each pod's load balancer, and the networks that may connect.
+  port: 9094
+  loadBalancerIPs: []
+  loadBalancerSourceRanges: []
+  # Annotations of each Service. "{host}" in a value is replaced by the pod's entry in hosts.
+  annotations: {}
+
+# ZooKeeper has its own volume, because it stops if its disk is full.
+persistence:
+  enabled: true
+  # The default is the cluster's default storage class.
+  storageClass: ""
+  size: 20Gi
+  zookeeperSize: 2Gi
+
+# The heap is 40% of the memory limit.
+resources:
+  requests:
+    cpu: 250m
+    memory: 1Gi
+  limits:
+    memory: 1Gi
+jvmOptions: ""
+
+# How long a rolling restart waits after a pod is ready. It must be enough for the broker to rejoin the ISRs.
+minReadySeconds: 30
+terminationGracePeriodSeconds: 120
+podDisruptionBudget:
+  enabled: true
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+
+# By default the pods prefer different nodes.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+serviceAccountName: ""
+podAnnotations: {}
+podLabels: {}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+clusterDomain: cluster.local
+fullnameOverride: ""
