@@ -1,0 +1,65 @@
+package io.castellan.compat.deployment;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.libraries.ExternalProgramRunner;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The image, built from config/docker/Dockerfile once per test run and mounted by buildah.
+ *
+ * @param config the image's Docker configuration, with Entrypoint, Env, User and so on
+ */
+record ContainerImage(Path root, YamlNode config) {
+  private static final String BASE_PROPERTY = "castellan.image.base";
+  private static final String IMAGE_PROPERTY = "castellan.image";
+
+  private static @Nullable ContainerImage instance;
+
+  /** Returns the image, or skips the test if this run or this machine cannot provide it. */
+  static synchronized ContainerImage get() {
+    assumeTrue(CompatibilityMatrix.isFull(), "Runs only in the full matrix");
+    assumeTrue(
+        System.getProperty(BASE_PROPERTY) != null || System.getProperty(IMAGE_PROPERTY) != null,
+        "Set -D%s to a Debian image to build on, or -D%s to a Castellan image"
+            .formatted(BASE_PROPERTY, IMAGE_PROPERTY));
+    assumeTrue(Command.of("unshare", "--net", "true").succeeds(), "Namespaces need root");
+    for (String program : List.of("buildah", "ip", "kcat", "openssl", "socat")) {
+      ExternalProgramRunner.assumeInstalled(
+          Command.of("which", program).succeeds(), program + " is not installed");
+    }
+    if (instance == null) {
+      String image = System.getProperty(IMAGE_PROPERTY);
+      instance = mount(image == null ? build() : image);
+    }
+    return instance;
+  }
+
+  /** Chroot isolation needs neither an OCI runtime nor cgroups. */
+  private static String build() {
+    Path home = CastellanProcessLauncher.home();
+    String tag = "localhost/castellan-under-test";
+    Command.of("buildah", "build", "--format", "docker", "--layers", "--isolation", "chroot")
+        .with("--build-arg", "BASE_IMAGE=" + System.getProperty(BASE_PROPERTY), "--tag", tag)
+        .with("--file", home.resolve("config/docker/Dockerfile").toString(), home.toString())
+        .withTimeout(Await.scaledTimeout(1800))
+        .output();
+    return tag;
+  }
+
+  private static ContainerImage mount(String image) {
+    String container = Command.of("buildah", "from", "--pull-never", image).output().strip();
+    Runtime.getRuntime().addShutdownHook(new Thread(Command.of("buildah", "rm", container)::run));
+    String json =
+        Command.of("buildah", "inspect", "--type", "image", "--format", "{{.Config}}", image)
+            .output();
+    return new ContainerImage(
+        Path.of(Command.of("buildah", "mount", container).output().strip()),
+        YamlNode.parse(json).get("config"));
+  }
+}

@@ -1,0 +1,122 @@
+package io.castellan.compat.deployment;
+
+import io.castellan.compat.harness.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+
+/**
+ * Network namespaces on a bridge, with no route to anything else. The bridge is in a namespace of
+ * its own, which plays the container host or the Kubernetes node: clients run there, and ports are
+ * published there. A shared hosts file takes the place of DNS.
+ */
+final class ContainerNetwork implements AutoCloseable {
+  static final String HOST_ADDRESS = "192.0.2.1";
+
+  private final String hostNamespace = "castellan-" + UUID.randomUUID().toString().substring(0, 8);
+  private final Path hostsFile;
+  private final Map<String, String> addresses = new LinkedHashMap<>();
+  private final Map<Integer, Process> forwarders = new LinkedHashMap<>();
+  private final List<String> namespaces = new ArrayList<>();
+  private final List<Container> containers = new ArrayList<>();
+
+  ContainerNetwork(Path directory) throws IOException {
+    hostsFile = directory.resolve("hosts");
+    addresses.put("localhost", "127.0.0.1");
+    writeHostsFile();
+    addNamespace(hostNamespace);
+    ip(hostNamespace, "link add bridge0 type bridge");
+    ip(hostNamespace, "address add " + HOST_ADDRESS + "/24 dev bridge0");
+    ip(hostNamespace, "link set bridge0 up");
+  }
+
+  /** Adds a namespace with a new address, points the names at it, and returns the namespace. */
+  String attach(List<String> names) throws IOException {
+    int number = namespaces.size() + 1;
+    String namespace = hostNamespace + "-" + number;
+    addNamespace(namespace);
+    ip(hostNamespace, "link add veth" + number + " type veth peer name eth0 netns " + namespace);
+    ip(hostNamespace, "link set veth" + number + " master bridge0 up");
+    ip(namespace, "address add 192.0.2." + number + "/24 dev eth0");
+    ip(namespace, "link set eth0 up");
+    names.forEach(name -> addresses.put(name, "192.0.2." + number));
+    writeHostsFile();
+    return namespace;
+  }
+
+  /** Cuts a namespace off, so that packets to its address are dropped. */
+  void detach(String namespace) {
+    ip(namespace, "link set eth0 down");
+  }
+
+  /**
+   * Forwards a port of the host to a container, in place of any earlier forwarding of that port.
+   */
+  void publish(int hostPort, String name, int port) throws IOException {
+    Process previous = forwarders.remove(hostPort);
+    if (previous != null) {
+      stop(previous);
+    }
+    Command socat =
+        onHost("socat", "TCP-LISTEN:" + hostPort + ",fork,reuseaddr")
+            .with("TCP:" + Objects.requireNonNull(addresses.get(name)) + ":" + port);
+    forwarders.put(
+        hostPort,
+        new ProcessBuilder(socat.words()).redirectError(ProcessBuilder.Redirect.DISCARD).start());
+    Await.until(
+        "socat to listen",
+        Duration.ofSeconds(30),
+        () -> !onHost("ss", "-Hltn", "sport", "=", ":" + hostPort).output().isBlank());
+  }
+
+  /** Returns a command that runs one of this machine's programs on the host of this network. */
+  Command onHost(String... command) {
+    return Command.of("ip", "netns", "exec", hostNamespace, "sh", "-c")
+        .with("mount --bind \"$0\" /etc/hosts && exec \"$@\"", hostsFile.toString())
+        .with(command);
+  }
+
+  Path hostsFile() {
+    return hostsFile;
+  }
+
+  /** Makes {@link #close} kill the container. */
+  void register(Container container) {
+    containers.add(container);
+  }
+
+  @Override
+  public void close() {
+    containers.forEach(Container::kill);
+    forwarders.values().forEach(ContainerNetwork::stop);
+    namespaces.forEach(namespace -> Command.of("ip", "netns", "delete", namespace).output());
+  }
+
+  private void addNamespace(String namespace) {
+    Command.of("ip", "netns", "add", namespace).output();
+    namespaces.add(namespace);
+    ip(namespace, "link set lo up");
+  }
+
+  private void writeHostsFile() throws IOException {
+    Files.write(
+        hostsFile,
+        addresses.entrySet().stream().map(e -> e.getValue() + " " + e.getKey()).toList());
+  }
+
+  private static void ip(String namespace, String arguments) {
+    Command.of("ip", "-n", namespace).with(arguments.split(" ", -1)).output();
+  }
+
+  private static void stop(Process forwarder) {
+    forwarder.descendants().forEach(ProcessHandle::destroyForcibly);
+    forwarder.destroyForcibly().onExit().join();
+  }
+}

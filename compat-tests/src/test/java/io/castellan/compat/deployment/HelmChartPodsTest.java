@@ -1,0 +1,224 @@
+package io.castellan.compat.deployment;
+
+import static io.castellan.compat.deployment.SimulatedStatefulSet.POD_DOMAIN;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the pods that the chart renders, each in its own network namespace. */
+class HelmChartPodsTest {
+  private static final String BROKERS =
+      "castellan-0.%1$s:9092,castellan-1.%1$s:9092,castellan-2.%1$s:9092".formatted(POD_DOMAIN);
+
+  /** Has the characters that a shell, a JAAS config or a variable reference would interpret. */
+  private static final String PASSWORD = "s3cret \"q\" \\n $(id) ${HOME} é;#'";
+
+  private final Path directory;
+  private final ContainerNetwork network;
+
+  HelmChartPodsTest(@TempDir Path directory) throws IOException {
+    ContainerImage unused = ContainerImage.get();
+    RenderedChart.assumeHelmIsInstalled();
+    this.directory = directory;
+    network = new ContainerNetwork(directory);
+  }
+
+  @AfterEach
+  void removePods() {
+    network.close();
+  }
+
+  @Test
+  void threePodsStartSurviveTheLossOfOneAndRestartInTurn() throws Exception {
+    SimulatedStatefulSet set = install("{}");
+    Container first = set.start(0);
+    first.await("the broker to wait for a quorum", () -> first.log().contains("Refusing a Zoo"));
+    assertFalse(set.probe(0, "readinessProbe").succeeds());
+    assertTrue(set.probe(0, "livenessProbe").succeeds());
+    set.start(1);
+    set.start(2);
+    set.awaitReady(0, 1, 2);
+    Kcat client = Kcat.of(network, BROKERS);
+    client.produce("a");
+
+    set.pod(1).kill();
+    client.produce("b");
+    set.start(1);
+    set.awaitReady(0, 1, 2);
+
+    for (int ordinal = 2; ordinal >= 0; ordinal--) {
+      awaitFullIsr(client);
+      set.pod(ordinal).terminate();
+      assertEquals(143, set.pod(ordinal).awaitExit());
+      client.produce("c" + ordinal);
+      set.start(ordinal);
+      set.awaitReady(ordinal);
+    }
+    assertEquals(List.of("a", "b", "c0", "c1", "c2"), client.consume());
+  }
+
+  @Test
+  void tlsAndSaslProtectEveryPortAndSurviveTheLossOfAPod() throws Exception {
+    createCertificate();
+    writeSecret("users", "admin", PASSWORD);
+    writeSecret("users", "alice", "alice-secret\n");
+    SimulatedStatefulSet set =
+        install(
+            """
+            tls: {enabled: true, existingSecret: certificate}
+            sasl: {enabled: true, existingSecret: users}
+            acls: {enabled: true, superUsers: [User:admin]}
+            external: {enabled: true}
+            """);
+    for (int ordinal = 0; ordinal < 3; ordinal++) {
+      set.start(ordinal);
+    }
+    set.awaitReady(0, 1, 2);
+    Kcat inside = login(BROKERS, "admin", PASSWORD);
+    Kcat outside = login(ContainerNetwork.HOST_ADDRESS + ":30092", "admin", PASSWORD);
+    inside.produce("a");
+
+    assertTrue(outside.metadata().output().contains("at 192.0.2.1:30094"));
+    assertTrue(login(BROKERS, "admin", "wrong").metadata().run().err().contains("SASL"));
+    assertFalse(login(BROKERS.replace("9092", "9093"), "admin", PASSWORD).metadata().succeeds());
+    Command.Result denied =
+        login(BROKERS, "alice", "alice-secret").command().with("-C", "-t", "events", "-e").run();
+    assertTrue(denied.err().contains("Topic authorization failed"), denied.err());
+    assertTrue(network.onHost("nc", "-z", "castellan-0", "9092").succeeds());
+    assertFalse(network.onHost("nc", "-z", "castellan-0", "2181").succeeds());
+
+    set.pod(2).kill();
+    outside.produce("b");
+    set.start(2);
+    set.awaitReady(0, 1, 2);
+    awaitFullIsr(inside);
+    assertEquals(List.of("a", "b"), outside.consume());
+    assertFalse(set.pod(0).log().contains("s3cret"), set.pod(0).log());
+  }
+
+  @Test
+  void podWithAnotherClusterSecretCannotJoinTheEnsemble() throws Exception {
+    writeSecret("users", "admin", PASSWORD);
+    writeSecret("nodes", "password", "first");
+    SimulatedStatefulSet set =
+        install("{clusterSecret: nodes, sasl: {enabled: true, existingSecret: users}}");
+    set.start(0);
+    set.start(1);
+    set.awaitReady(0, 1);
+
+    writeSecret("nodes", "password", "second");
+    Container stranger = set.start(2);
+
+    stranger.await(
+        "a failed login", () -> stranger.log().matches("(?si).*WARN[^\n]*authenticat.*"));
+    assertFalse(set.probe(2, "readinessProbe").succeeds());
+  }
+
+  @Test
+  void onePodServesZooKeeperOnlyToItsUsersAndReloadsARenewedCertificate() throws Exception {
+    createCertificate();
+    writeSecret("zookeeper-users", "app", "app-secret");
+    SimulatedStatefulSet set =
+        install(
+            """
+            replicaCount: 1
+            tls: {enabled: true, existingSecret: certificate, clientAuth: required}
+            zookeeper: {existingSecret: zookeeper-users}
+            """);
+    Container pod = set.start(0);
+    set.awaitReady(0);
+    Kcat anonymous =
+        Kcat.of(network, "castellan-0." + POD_DOMAIN + ":9092")
+            .with("security.protocol=SSL", "ssl.ca.location=" + certificateFile("ca.crt"));
+    anonymous
+        .with("ssl.key.location=" + certificateFile("tls.key"))
+        .with("ssl.certificate.location=" + certificateFile("tls.crt"))
+        .produce("a");
+    assertFalse(anonymous.metadata().succeeds());
+
+    Files.writeString(
+        pod.root().resolve("tmp/jaas.conf"),
+        "Client { org.apache.zookeeper.server.auth.DigestLoginModule required"
+            + " username=app password=\"app-secret\"; };");
+    String login = " -Djava.security.auth.login.config=/tmp/jaas.conf -Dzookeeper.fips-mode=false";
+    assertTrue(listTopicsInZooKeeper(pod, login).out().contains("[events]"));
+    Command.Result withoutLogin = listTopicsInZooKeeper(pod, "");
+    assertNotEquals(0, withoutLogin.exitCode(), withoutLogin.toString());
+
+    issueCertificate();
+    String renewed = Files.readString(Path.of(certificateFile("tls.crt")));
+    for (String address : List.of("castellan-0:9092", "castellan-0:2281")) {
+      pod.await(
+          "the renewed certificate on " + address,
+          () -> network.onHost("openssl", "s_client", address).run().out().contains(renewed));
+    }
+  }
+
+  private static Command.Result listTopicsInZooKeeper(Container pod, String options) {
+    String tls =
+        "-Dzookeeper.client.secure=true"
+            + " -Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty"
+            + " -Dzookeeper.ssl.trustStore.location=/etc/castellan/tls/ca.crt"
+            + " -Dzookeeper.ssl.trustStore.type=PEM";
+    return pod.exec("env", "CLIENT_JVMFLAGS=" + tls + options, "zkCli.sh")
+        .with("-server", "castellan-0." + POD_DOMAIN + ":2281", "ls", "/brokers/topics")
+        .run();
+  }
+
+  private SimulatedStatefulSet install(String values) throws IOException {
+    return new SimulatedStatefulSet(RenderedChart.of(values), network, directory);
+  }
+
+  private Kcat login(String brokers, String user, String password) throws IOException {
+    // A file, because the JVM cannot pass non-ASCII arguments in the C locale.
+    Path file = Files.createTempFile(directory, user, ".properties");
+    Files.writeString(file, "sasl.password=" + password + "\n");
+    return new Kcat(network.onHost("kcat", "-b", brokers, "-F", file.toString()))
+        .with("security.protocol=SASL_SSL", "ssl.ca.location=" + certificateFile("ca.crt"))
+        .with("sasl.mechanism=PLAIN", "sasl.username=" + user);
+  }
+
+  private static void awaitFullIsr(Kcat client) {
+    Await.until(
+        "three in-sync replicas",
+        Container.TIMEOUT,
+        () -> client.metadata().output().matches("(?s).*isrs: \\d+,\\d+,\\d+.*"));
+  }
+
+  private void writeSecret(String secret, String key, String value) throws IOException {
+    Files.writeString(Files.createDirectories(directory.resolve(secret)).resolve(key), value);
+  }
+
+  private String certificateFile(String name) {
+    return directory.resolve("certificate").resolve(name).toString();
+  }
+
+  private void createCertificate() throws IOException {
+    Files.createDirectory(directory.resolve("certificate"));
+    Command.of("openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-subj", "/CN=CA")
+        .with("-keyout", directory.resolve("ca.key").toString(), "-out", certificateFile("ca.crt"))
+        .output();
+    issueCertificate();
+  }
+
+  /** Writes a new certificate and its key, which is in PKCS#1 format as with cert-manager. */
+  private void issueCertificate() throws IOException {
+    writeSecret("certificate", "tls.key", Command.of("openssl", "genrsa", "-traditional").output());
+    Command.of("openssl", "req", "-x509", "-subj", "/CN=castellan")
+        .with("-key", certificateFile("tls.key"), "-out", certificateFile("tls.crt"))
+        .with("-CA", certificateFile("ca.crt"), "-CAkey", directory.resolve("ca.key").toString())
+        .with("-addext", "basicConstraints=CA:FALSE")
+        .with("-addext", "subjectAltName=DNS:*." + POD_DOMAIN + ",IP:192.0.2.1")
+        .output();
+  }
+}

@@ -1,0 +1,149 @@
+package io.castellan.compat.deployment;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.BinScriptsFixture;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Lints and renders the chart. {@link HelmChartPodsTest} runs the rendered pods. */
+class HelmChartTest {
+  private static final String SECURED =
+      """
+      tls: {enabled: true, existingSecret: certificate}
+      sasl: {enabled: true, existingSecret: users}
+      """;
+
+  @BeforeEach
+  void requireHelm() {
+    RenderedChart.assumeHelmIsInstalled();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "replicaCount: 1", SECURED + "external: {enabled: true}"})
+  void passesStrictLint(String values) {
+    Command.of("helm", "lint", "--strict", RenderedChart.DIRECTORY.toString(), "--values", "-")
+        .withInput(values)
+        .output();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          replicaCount: 2                                     | replicaCount
+          replicas: 3                                         | replicas
+          tls: {enable: true}                                 | enable
+          persistence: {size: lots}                           | size
+          external: {enabled: true, type: Ingress}            | type
+          tls: {enabled: true}                                | tls.existingSecret is empty
+          tls: {existingSecret: certificate}                  | tls.enabled is false
+          sasl: {enabled: true}                               | sasl.existingSecret is empty
+          sasl: {existingSecret: users}                       | sasl.enabled is false
+          acls: {enabled: true}                               | clients are not authenticated
+          zookeeper: {existingSecret: users}                  | the Kafka side is open
+          external: {enabled: true, type: LoadBalancer}       | external.hosts needs 3 different
+          external: {enabled: true, hosts: [a, b]}            | external.hosts has 2 entries
+          config: {listeners: PLAINTEXT://:1}                 | which the chart manages
+          config: {ssl.key.password: x}                       | with a secretKeyRef
+          zookeeper: {config: {clientPort: 1}}                | which the chart manages
+          """)
+  void rejectsInvalidValuesAndNamesTheCause(String values, String expectedError) {
+    Command.Result result = RenderedChart.template(values).run();
+
+    assertNotEquals(0, result.exitCode());
+    assertTrue(result.err().contains(expectedError), result.err());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void serverAcceptsTheRenderedVariablesWithoutUnknownKeys(int replicas, @TempDir Path home) {
+    Map<String, String> environment =
+        RenderedChart.of("replicaCount: " + replicas).environment("castellan-0", "192.0.2.1");
+
+    Command.Result result =
+        Command.of("env")
+            .with(environment.entrySet().stream().map(Object::toString).toList())
+            .with("ZOO_DATA_DIR=" + home.resolve("zk"), "ZOO_DATA_LOG_DIR=" + home.resolve("zk"))
+            .with("KAFKA_LOG_DIRS=" + home.resolve("kafka"))
+            .with(BinScriptsFixture.create(home).command("castellan", "check", "--from-env"))
+            .run();
+
+    assertEquals(0, result.exitCode(), result.toString());
+    assertFalse(result.toString().contains("unknown"), result.toString());
+  }
+
+  @Test
+  void podsOfANewEnsembleStartTogetherAndResolveEachOtherBeforeTheyAreReady() {
+    RenderedChart chart = RenderedChart.of("{}");
+    YamlNode headless = chart.named("Service", chart.statefulSetSpec().get("serviceName").text());
+
+    assertEquals("Parallel", chart.statefulSetSpec().get("podManagementPolicy").text());
+    assertEquals("true", headless.get("spec", "publishNotReadyAddresses").text());
+    assertEquals(
+        "1", chart.named("PodDisruptionBudget", "castellan").get("spec", "maxUnavailable").text());
+  }
+
+  @Test
+  void configValuesKeepTheirTextAndOverrideTheDefaults() {
+    Map<String, String> environment =
+        RenderedChart.of(
+                """
+                config:
+                  log.retention.bytes: 107374182400
+                  auto.create.topics.enable: false
+                  min.insync.replicas: 1
+                  broker.rack: $(POD_NAME)
+                """)
+            .environment("castellan-0", "192.0.2.1");
+
+    assertEquals("107374182400", environment.get("KAFKA_LOG_RETENTION_BYTES"));
+    assertEquals("false", environment.get("KAFKA_AUTO_CREATE_TOPICS_ENABLE"));
+    assertEquals("1", environment.get("KAFKA_MIN_INSYNC_REPLICAS"));
+    assertEquals("$(POD_NAME)", environment.get("KAFKA_BROKER_RACK"));
+  }
+
+  @Test
+  void eachLoadBalancerSelectsOnePodAndIsAnnotatedWithItsHost() {
+    RenderedChart chart =
+        RenderedChart.of(
+            """
+            external:
+              enabled: true
+              type: LoadBalancer
+              hosts: [a.example.org, b.example.org, c.example.org]
+              annotations: {dns: "{host}"}
+            """);
+    YamlNode service = chart.named("Service", "castellan-1-external");
+
+    assertEquals("b.example.org", service.get("metadata", "annotations", "dns").text());
+    assertEquals(
+        "castellan-1",
+        service.get("spec", "selector", "statefulset.kubernetes.io/pod-name").text());
+    assertEquals(
+        "a.example.org:9094 b.example.org:9094 c.example.org:9094",
+        chart.environment("castellan-1", "192.0.2.1").get("EXTERNAL_ADDRESSES"));
+  }
+
+  @Test
+  void securedReleaseHasNoServicePortForZooKeeperClients() {
+    List<String> ports =
+        RenderedChart.of(SECURED).all("Service").stream()
+            .flatMap(service -> service.get("spec", "ports").items().stream())
+            .map(port -> port.get("targetPort").text())
+            .toList();
+
+    assertEquals(List.of("kafka", "kafka", "kafka-internal", "quorum", "election"), ports);
+  }
+}

@@ -1,0 +1,125 @@
+package io.castellan.compat.deployment;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Does for the chart's StatefulSet what the kubelet, DNS and kube-proxy would: it runs each pod's
+ * command with its variables, user and volumes, names the pod, and forwards its node ports.
+ */
+final class SimulatedStatefulSet {
+  static final String POD_DOMAIN = "castellan-headless.streams.svc.cluster.local";
+
+  private final RenderedChart chart;
+  private final ContainerNetwork network;
+  private final Path directory;
+  private final Map<Integer, Container> pods = new HashMap<>();
+
+  /**
+   * The Secrets that the user creates are directories in {@code directory}, with a file per key.
+   */
+  SimulatedStatefulSet(RenderedChart chart, ContainerNetwork network, Path directory)
+      throws IOException {
+    this.chart = chart;
+    this.network = network;
+    this.directory = directory;
+    for (String kind : List.of("ConfigMap", "Secret")) {
+      for (YamlNode manifest : chart.all(kind)) {
+        Path files = directory.resolve(manifest.get("metadata", "name").text());
+        Files.createDirectory(files);
+        for (Map.Entry<String, YamlNode> entry : manifest.get("data").entries().entrySet()) {
+          Path file = files.resolve(entry.getKey());
+          if (kind.equals("Secret")) {
+            Files.write(file, Base64.getDecoder().decode(entry.getValue().text()));
+          } else {
+            Files.writeString(file, entry.getValue().text());
+          }
+        }
+      }
+    }
+  }
+
+  /** Creates a pod, with a new IP address and the persistent volumes of its predecessor. */
+  Container start(int ordinal) throws IOException {
+    String name = "castellan-" + ordinal;
+    ContainerSpec spec = new ContainerSpec(ContainerImage.get(), directory, name);
+    spec.names.add(name + "." + POD_DOMAIN);
+    spec.environment.putAll(chart.environment(name, ContainerNetwork.HOST_ADDRESS));
+    spec.command = chart.container().get("args").texts();
+    YamlNode security = chart.podSpec().get("securityContext");
+    spec.user = security.get("runAsUser").text() + ":" + security.get("runAsGroup").text();
+    spec.readOnlyRoot =
+        Boolean.parseBoolean(
+            chart.container().get("securityContext", "readOnlyRootFilesystem").text());
+    for (YamlNode mount : chart.container().get("volumeMounts").items()) {
+      mountVolume(spec, mount.get("name").text(), mount.get("mountPath").text());
+    }
+    Container pod = new Container(spec, network);
+    pods.put(ordinal, pod);
+    publishNodePorts(name);
+    return pod;
+  }
+
+  Container pod(int ordinal) {
+    return Objects.requireNonNull(pods.get(ordinal));
+  }
+
+  /** Returns the command of a pod's "readinessProbe" or "livenessProbe". */
+  Command probe(int ordinal, String probe) {
+    return pod(ordinal).exec().with(chart.container().get(probe, "exec", "command").texts());
+  }
+
+  void awaitReady(int... ordinals) {
+    for (int ordinal : ordinals) {
+      pod(ordinal).await("the readiness probe", probe(ordinal, "readinessProbe")::succeeds);
+    }
+  }
+
+  private void mountVolume(ContainerSpec spec, String name, String path) throws IOException {
+    YamlNode volume = withName(chart.podSpec().get("volumes"), name);
+    if (volume.get("emptyDir").exists()) {
+      spec.addEmptyDirectory(path);
+    } else if (volume.get("secret").exists()) {
+      spec.mount(directory.resolve(volume.get("secret", "secretName").text()), path, true);
+    } else if (volume.get("configMap").exists()) {
+      spec.mount(directory.resolve(volume.get("configMap", "name").text()), path, true);
+    } else {
+      // A volume claim: a new file system that belongs to root and to the pod's fsGroup.
+      Path claim = spec.directory.resolve("claim-" + name);
+      String group = chart.podSpec().get("securityContext", "fsGroup").text();
+      Command.of("install", "-d", "-g", group, "-m", "2775")
+          .with(claim.toString(), claim.resolve("lost+found").toString())
+          .output();
+      spec.mount(claim, path, false);
+    }
+  }
+
+  private void publishNodePorts(String podName) throws IOException {
+    for (YamlNode service : chart.all("Service")) {
+      YamlNode selected = service.get("spec", "selector", "statefulset.kubernetes.io/pod-name");
+      if ("NodePort".equals(service.get("spec", "type").value())
+          && podName.equals(selected.value())) {
+        for (YamlNode port : service.get("spec", "ports").items()) {
+          YamlNode target = withName(chart.container().get("ports"), port.get("targetPort").text());
+          network.publish(
+              Integer.parseInt(port.get("nodePort").text()),
+              podName,
+              Integer.parseInt(target.get("containerPort").text()));
+        }
+      }
+    }
+  }
+
+  private static YamlNode withName(YamlNode list, String name) {
+    return list.items().stream()
+        .filter(item -> item.get("name").text().equals(name))
+        .findFirst()
+        .orElse(new YamlNode(null));
+  }
+}
