@@ -45,6 +45,11 @@
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.20</logback.version>
     <jackson.version>2.20.1</jackson.version>
+    <jackson-annotations.version>2.20</jackson-annotations.version>
+    <jte.version>3.2.5</jte.version>
+    <htmx.version>2.0.8</htmx.version>
+    <uplot.version>1.6.30</uplot.version>
+    <selenium.version>4.53.0</selenium.version>
     <jspecify.version>1.0.0</jspecify.version>
     <snakeyaml.version>2.5</snakeyaml.version>
     <mima.version>2.4.48</mima.version>
@@ -172,11 +177,38 @@
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
       </dependency>
-      <!-- Parses the JSON in Kafka's znodes. Only the streaming core (no data binding, no reflection); maintained by FasterXML. -->
+      <!-- Parses the JSON in Kafka's znodes, without data binding or reflection; maintained by FasterXML. -->
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <!-- The web console: JSON for its API, templates that escape by context, partial page updates and charts. They load at its
+           first request. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>${jackson-annotations.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>gg.jte</groupId>
+        <artifactId>jte-runtime</artifactId>
+        <version>${jte.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>htmx.org</artifactId>
+        <version>${htmx.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <!-- @NullMarked and @Nullable, which NullAway checks. -->
       <dependency>
@@ -425,12 +457,19 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- Annotations on Curator's classes, without which javac warns. -->
+      <!-- Drives Chromium in the tests of the web console. -->
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-annotations</artifactId>
-        <version>2.18.1</version>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-chrome-driver</artifactId>
+        <version>${selenium.version}</version>
         <scope>test</scope>
+        <exclusions>
+          <!-- Would download browsers. The tests use the installed one. -->
+          <exclusion>
+            <groupId>org.seleniumhq.selenium</groupId>
+            <artifactId>selenium-manager</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <!-- The metrics library of the Apache ZooKeeper server that tests embed. -->
       <dependency>
@@ -570,7 +609,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

@@ -4,6 +4,7 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.InitialScramUsers;
 import io.castellan.server.config.InitialTopic;
 import io.castellan.server.config.ListenerSecurity;
@@ -51,6 +52,10 @@ final class ConfigChecker {
     }
     if (broker != null) {
       checkBroker(broker, warnings);
+    }
+    ConsoleConfig console = NodeConsole.configOf(config, null);
+    if (console != null) {
+      open(console.tls());
     }
     return warnings;
   }

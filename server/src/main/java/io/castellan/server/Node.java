@@ -64,11 +64,11 @@ public final class Node implements AutoCloseable {
 
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final StartupSummary summary = new StartupSummary();
-  private @Nullable ZooKeeperServer zooKeeperServer;
+  private volatile @Nullable ZooKeeperServer zooKeeperServer;
   private @Nullable MetadataQuorum metadataQuorum;
-  private @Nullable BrokerSupervisor brokerSupervisor;
-
-  private @Nullable KafkaBroker unsupervisedBroker;
+  private volatile @Nullable BrokerSupervisor brokerSupervisor;
+  private volatile @Nullable KafkaBroker unsupervisedBroker;
+  private @Nullable NodeConsole console;
 
   private final boolean haltsOnFailure;
   private final CompletableFuture<Throwable> stoppedByFailure = new CompletableFuture<>();
@@ -147,6 +147,16 @@ public final class Node implements AutoCloseable {
       throws Exception {
     ZooCfg member = kraft == null ? zooKeeper : kraft.zooKeeper();
     prepareNativeLibraries(member, broker);
+    // The console starts first and closes last, so that health checks get a response throughout.
+    NodeConsole nodeConsole =
+        resources.add(
+            new NodeConsole(
+                new ServerConfig(zooKeeper, broker, kraft, List.of()),
+                this::broker,
+                () -> zooKeeperServer));
+    console = nodeConsole;
+    nodeConsole.start(
+        haltsOnFailure ? System.getProperty(NodeConsole.DEFAULT_LISTENER_PROPERTY) : null);
     if (kraft != null) {
       metadataQuorum = resources.add(MetadataQuorum.start(kraft, this::onLaneFailure));
       zooKeeperServer = metadataQuorum.server();
@@ -156,6 +166,8 @@ public final class Node implements AutoCloseable {
     if (broker != null) {
       startBroker(broker, member != null && member.ensemble() != null);
     }
+    summary.addConsole(nodeConsole.url());
+    nodeConsole.onStarted();
   }
 
   /**
@@ -313,6 +325,9 @@ public final class Node implements AutoCloseable {
   /** Closes all started components in reverse order, continuing if one of them fails to close. */
   @Override
   public synchronized void close() {
+    if (console != null) {
+      console.onStopping();
+    }
     resources.close();
   }
 

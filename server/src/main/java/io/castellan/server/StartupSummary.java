@@ -72,6 +72,13 @@ final class StartupSummary {
     lines.add("Kafka data is in " + logDirs);
   }
 
+  /** Adds the URL of the web console, unless it is null. */
+  void addConsole(@Nullable String url) {
+    if (url != null) {
+      lines.add("The console is at " + url);
+    }
+  }
+
   List<String> lines() {
     return List.copyOf(lines);
   }

@@ -55,6 +55,11 @@ public final class ConfigTable {
     return ZooHolder.TABLE;
   }
 
+  /** Returns the keys of the web console. */
+  public static ConfigTable console() {
+    return ConsoleHolder.TABLE;
+  }
+
   /** Returns the definition of the config key with this name, or null if it is unknown. */
   public @Nullable ConfigKey find(String name) {
     String line = lines.get(name);
@@ -114,20 +119,17 @@ public final class ConfigTable {
   }
 
   private static final class ZooHolder {
-    static final ConfigTable TABLE =
-        load(
-            "zoo.keys",
-            f ->
-                key(
-                    f[0],
-                    f[1],
-                    f[2],
-                    "READ_ONLY",
-                    f[3],
-                    "-",
-                    "3.9",
-                    f[4],
-                    f.length > 5 ? f[5] : ""));
+    static final ConfigTable TABLE = loadReadOnlyTable("zoo.keys");
+  }
+
+  private static final class ConsoleHolder {
+    static final ConfigTable TABLE = loadReadOnlyTable("console.keys");
+  }
+
+  private static ConfigTable loadReadOnlyTable(String resource) {
+    return load(
+        resource,
+        f -> key(f[0], f[1], f[2], "READ_ONLY", f[3], "-", "3.9", f[4], f.length > 5 ? f[5] : ""));
   }
 
   private interface RowParser {

@@ -32,7 +32,8 @@ public record KeyReport(
       String listener = Settings.listenerOf(name);
       ConfigKey key = settings.table().find(plain);
       if (isOutsideTable(name)) {
-        // Do not report this key as unknown, because the authorizer or a config provider reads it.
+        // Do not report this key as unknown, because the authorizer, the console or a config
+        // provider reads it.
         continue;
       }
       if (key == null) {
@@ -96,6 +97,7 @@ public record KeyReport(
 
   private static boolean isOutsideTable(String name) {
     return AuthorizerSettings.AUTHORIZER_KEYS.contains(name)
+        || name.startsWith(ConsoleConfig.PREFIX)
         || ConfigProviderResolver.isProviderDefinitionKey(name);
   }
 

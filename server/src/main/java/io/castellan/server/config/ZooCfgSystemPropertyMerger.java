@@ -105,7 +105,9 @@ final class ZooCfgSystemPropertyMerger {
    * such as {@code authProvider.1}, or an unknown key.
    */
   private void addPatternKey(String name, String asWritten, String value) {
-    if (name.startsWith("authProvider.") || name.startsWith("superUser.")) {
+    if (name.startsWith("authProvider.")
+        || name.startsWith("superUser.")
+        || name.startsWith(ConsoleConfig.PREFIX)) {
       values.putIfAbsent(PREFIX + name, value);
     } else if (name.startsWith("metricsProvider.")) {
       KeyReport.add(withoutEffect, KeyEffect.METRICS, asWritten);

@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.security.auth.x500.X500Principal;
@@ -229,7 +230,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       HttpRequestContext requestContext,
       int status,
       @Nullable String contentType,
-      Map<String, String> headers,
+      Map<String, ?> headers,
       ByteBuf content) {
     runOnEventLoop(
         requestContext,
@@ -286,9 +287,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       HttpRequestContext requestContext,
       HttpResponse response,
       @Nullable String contentType,
-      Map<String, String> headers,
+      Map<String, ?> headers,
       long contentBytes) {
-    headers.forEach(response.headers()::set);
+    headers.forEach(
+        (name, value) ->
+            response
+                .headers()
+                .set(name, value instanceof List<?> values ? values : List.of(value)));
     if (contentType != null) {
       response.headers().set(HttpHeaderNames.CONTENT_TYPE, contentType);
     }

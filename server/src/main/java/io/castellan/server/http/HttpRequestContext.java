@@ -63,6 +63,16 @@ public final class HttpRequestContext {
     return path;
   }
 
+  /** Returns the request target as it was sent: the path and the query, not decoded. */
+  public String uri() {
+    return request.uri();
+  }
+
+  /** Returns all query parameters, decoded. */
+  public Map<String, List<String>> parameters() {
+    return query;
+  }
+
   /** Returns the first value of a query parameter, or null. */
   public @Nullable String parameter(String name) {
     List<String> values = query.get(name);
@@ -92,7 +102,8 @@ public final class HttpRequestContext {
     return HttpUtil.is100ContinueExpected(request);
   }
 
-  boolean hasBody() {
+  /** Returns whether a body follows the request's headers. */
+  public boolean hasBody() {
     return HttpUtil.isTransferEncodingChunked(request)
         || HttpUtil.getContentLength(request, 0L) > 0;
   }
@@ -112,6 +123,16 @@ public final class HttpRequestContext {
       int status, @Nullable String contentType, Map<String, String> headers, String text) {
     ByteBuf body = Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
     connection.respond(this, status, contentType, headers, body);
+  }
+
+  /**
+   * Sends a binary response.
+   *
+   * @param headers each value is a string, or a list of strings for a header that is repeated
+   */
+  public void respond(
+      int status, @Nullable String contentType, Map<String, ?> headers, byte[] body) {
+    connection.respond(this, status, contentType, headers, Unpooled.wrappedBuffer(body));
   }
 
   /** Sends a file's current contents as the response. */

@@ -658,6 +658,11 @@ public final class ZooKeeperServer implements AutoCloseable {
     return listener;
   }
 
+  /** Returns whether this server is standalone or has a leader. Callable from any thread. */
+  public boolean hasQuorum() {
+    return startedPipeline().isServing();
+  }
+
   /**
    * Stops the server. It stops accepting requests, shuts down the lanes in pipeline order so that
    * every prepared transaction is logged and fsynced, and then closes the files.

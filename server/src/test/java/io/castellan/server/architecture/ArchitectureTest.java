@@ -20,6 +20,7 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import io.castellan.server.Castellan;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.main.ConsoleMain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -275,10 +276,9 @@ class ArchitectureTest {
    * only lanes and event loops may create threads.
    */
   private static List<Rule> threadRules() {
-    // The main class, Castellan, may create a Thread, because the JVM's shutdown hook has to be
-    // one.
+    // A main class may create a Thread, because the JVM's shutdown hook has to be one.
     DescribedPredicate<JavaClass> nonThreadOwners =
-        not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class)));
+        not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class, ConsoleMain.class)));
     return List.of(
         new Rule(
             "only lanes and event loops create threads",

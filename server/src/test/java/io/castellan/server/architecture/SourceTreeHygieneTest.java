@@ -76,6 +76,7 @@ class SourceTreeHygieneTest {
                 isMainCode(file)
                     && !file.endsWith("server/Castellan.java")
                     && !file.endsWith("main/ZooKeeperTools.java")
+                    && !file.endsWith("main/ConsoleMain.java")
                     && !file.endsWith("clienttools/ClientToolsMain.java")
                     && !file.startsWith(ROOT.resolve("compat-tests"))));
   }

@@ -49,6 +49,10 @@ class ConfigPropertyDocsTest {
         ConfigTable.group());
     section("Client metrics subscriptions", "All are dynamic.", ConfigTable.clientMetrics());
 
+    section(
+        "Web console",
+        "Both server.properties and zoo.cfg accept these keys.",
+        ConfigTable.console());
     if (Boolean.getBoolean(UPDATE)) {
       Files.writeString(PAGE, page);
     }

@@ -17,10 +17,14 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
   private final Map<String, String> extensions = new TreeMap<>();
   private final InstantSource clock;
 
-  private OAuthBearerClientLogin(
-      AccessToken.Source tokens, JaasSection jaas, String extensionPrefix, InstantSource clock) {
+  private OAuthBearerClientLogin(AccessToken.Source tokens, InstantSource clock) {
     this.tokens = tokens;
     this.clock = clock;
+  }
+
+  private OAuthBearerClientLogin(
+      AccessToken.Source tokens, JaasSection jaas, String extensionPrefix, InstantSource clock) {
+    this(tokens, clock);
     JaasOptions.of(jaas)
         .forEach(
             (name, value) -> {
@@ -50,6 +54,12 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
             "unsecuredLoginExtension_",
             clock)
         : null;
+  }
+
+  /** Creates a login with a token that a user has supplied. Only the broker checks its expiry. */
+  public static SaslClientLogin withToken(String token) {
+    return new OAuthBearerClientLogin(
+        () -> new AccessToken(token, Long.MAX_VALUE), InstantSource.system());
   }
 
   @Override

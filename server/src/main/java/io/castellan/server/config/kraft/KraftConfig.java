@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A KRaft-style server.properties, translated and checked against the data directories.
  *
+ * @param settings all keys as configured
  * @param voters the controllers sorted by id; empty on a broker-only node that has only {@code
  *     controller.quorum.bootstrap.servers}
  * @param clusterId the configured or stored cluster id, or null if the controllers decide it
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param report the warnings to log at startup
  */
 public record KraftConfig(
+    Settings settings,
     KraftProperties node,
     KraftDirectories directories,
     List<QuorumVoter> voters,
@@ -62,6 +64,7 @@ public record KraftConfig(
     BrokerConfig broker = translator.broker();
     KraftConfig config =
         new KraftConfig(
+            settings,
             node,
             directories,
             voters,

@@ -374,6 +374,11 @@ public final class KafkaBroker implements AutoCloseable {
     runtime.killed().complete(null);
   }
 
+  /** Returns whether the broker's ZooKeeper session is connected. Callable from any thread. */
+  public boolean isConnectedToZooKeeper() {
+    return lifecycle != null && lifecycle.sessionStats().state().equals("CONNECTED");
+  }
+
   /** Hands over leadership, stops serving, leaves the cluster and closes the logs. */
   @Override
   public void close() {

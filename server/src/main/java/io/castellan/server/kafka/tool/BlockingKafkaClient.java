@@ -2,28 +2,22 @@ package io.castellan.server.kafka.tool;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.SaslClientLogin;
-import io.castellan.server.auth.oauth.OAuthBearerClientLogin;
-import io.castellan.server.auth.oauth.UnsecuredOAuthBearerMechanism;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.config.OAuthLoginSettings;
+import io.castellan.server.kafka.interbroker.ClientConfigLoginFactory;
 import io.castellan.server.kafka.interbroker.InterBrokerCallback;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
-import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
 import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking client that command-line tools use to send requests to brokers. A broken connection is
@@ -34,9 +28,6 @@ final class BlockingKafkaClient implements AutoCloseable {
   private static final int MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
   private static final InterBrokerClientConfig CLIENT_CONFIG =
       new InterBrokerClientConfig("castellan", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES);
-
-  /** The JAAS section that Apache Kafka's clients use. */
-  private static final String JAAS_SECTION = "KafkaClient";
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
   private final NettyTransport baseTransport = NettyTransport.open("broker", 1);
@@ -50,59 +41,10 @@ final class BlockingKafkaClient implements AutoCloseable {
    * @throws IOException if a file cannot be read or a login fails
    */
   BlockingKafkaClient(KafkaClientSecurityConfig security) throws IOException {
-    SaslClientLogin login = login(security);
+    SaslClientLogin login = ClientConfigLoginFactory.create(security);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     this.transport =
         baseTransport.withSecurity(new InterBrokerTlsSaslInitializer(tls, login, 0, codecs));
-  }
-
-  private static @Nullable SaslClientLogin login(KafkaClientSecurityConfig security)
-      throws IOException {
-    String mechanism = security.mechanism();
-    if (mechanism == null) {
-      return null;
-    }
-    if (mechanism.equals(UnsecuredOAuthBearerMechanism.NAME)) {
-      return oauthBearerLogin(security);
-    }
-    SaslClientLogin login =
-        InterBrokerLoginFactory.create(
-            mechanism, section(security.jaas()), security.kerberosService());
-    if (login == null) {
-      throw new ConfigException("sasl.jaas.config must contain a username and a password");
-    }
-    return login;
-  }
-
-  private static SaslClientLogin oauthBearerLogin(KafkaClientSecurityConfig security)
-      throws IOException {
-    SaslClientLogin login =
-        OAuthBearerClientLogin.create(
-            security.oauthLogin(), section(security.jaas()), InstantSource.system());
-    if (login == null) {
-      throw new ConfigException(
-          "OAUTHBEARER has no source of tokens. Set " + OAuthLoginSettings.REQUIRED_KEYS);
-    }
-    login.logIn();
-    return login;
-  }
-
-  private static JaasSection section(@Nullable String inline) throws IOException {
-    if (inline != null) {
-      try {
-        return JaasSection.parse(JAAS_SECTION, inline);
-      } catch (IllegalArgumentException e) {
-        throw new ConfigException("sasl.jaas.config: " + e.getMessage());
-      }
-    }
-    String file = System.getProperty("java.security.auth.login.config");
-    JaasSection section = JaasSection.read(file, JAAS_SECTION);
-    if (section == null) {
-      throw new ConfigException(
-          "sasl.jaas.config is not set. Set it in the --command-config file, or provide a"
-              + " KafkaClient section with -Djava.security.auth.login.config");
-    }
-    return section;
   }
 
   /**

@@ -57,7 +57,7 @@ public final class ZkWritePipeline {
   private @Nullable QuorumModeZabActionExecutor actionExecutor;
   private @Nullable QuorumPeerMonitoringView peerView;
   private boolean executingActions;
-  private boolean serving = true;
+  private volatile boolean serving = true;
   private boolean acceptingClients = true;
   private boolean readOnly;
 

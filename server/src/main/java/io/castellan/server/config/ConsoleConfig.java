@@ -1,0 +1,299 @@
+package io.castellan.server.config;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The config of the web console's HTTP listener, and of the cluster that the console shows.
+ *
+ * @param settings the {@code castellan.console.*} keys
+ * @param address the address to bind
+ * @param tls null for plain HTTP
+ * @param allowedHosts the host names that a request's Host header may have, in lower case
+ * @param kafka how to connect to Kafka, or null if there is no broker
+ * @param zooKeeper how to connect to ZooKeeper, or null if its address is not known
+ */
+public record ConsoleConfig(
+    Settings settings,
+    InetSocketAddress address,
+    @Nullable TlsSettings tls,
+    Set<String> allowedHosts,
+    @Nullable ConsoleKafkaAccess kafka,
+    @Nullable ConsoleZooKeeperAccess zooKeeper) {
+
+  /** The prefix of all console keys. */
+  public static final String PREFIX = "castellan.console.";
+
+  /** The key that enables the console. */
+  public static final String LISTENER = PREFIX + "listener";
+
+  static final String ALLOW_ANONYMOUS = PREFIX + "allow.anonymous";
+  static final String COMMAND_CONFIG = PREFIX + "command.config";
+
+  private static final String UI_ENABLED = PREFIX + "ui.enabled";
+
+  /** The prefix under which {@link ZooCfg} stores the console's keys. */
+  private static final String ZOO_PREFIX = "zookeeper.";
+
+  /**
+   * Reads the console config of a server from zoo.cfg and server.properties.
+   *
+   * @param defaultListener the listener to use if neither file has the key, or null for none
+   * @return null if the console is not enabled
+   * @throws ConfigException naming the key that is unknown, invalid, unsafe or in conflict
+   */
+  public static @Nullable ConsoleConfig ofServer(
+      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker, @Nullable String defaultListener) {
+    return ofNode(
+        entries(zooKeeper, broker == null ? null : broker.settings()),
+        broker,
+        () -> ConsoleZooKeeperAccess.ofServer(zooKeeper, broker),
+        defaultListener);
+  }
+
+  /**
+   * Like {@link #ofServer}, for a KRaft-style config. The console does not show the embedded
+   * ensemble, which admits only brokers and controllers. A node without a broker therefore serves
+   * only metrics and health checks.
+   *
+   * @param settings the keys of server.properties
+   */
+  public static @Nullable ConsoleConfig ofKraftNode(
+      Settings settings, @Nullable BrokerConfig broker, @Nullable String defaultListener) {
+    Map<String, String> entries = entries(null, settings);
+    if (broker == null) {
+      entries.put(UI_ENABLED, "false");
+    }
+    return ofNode(entries, broker, () -> null, defaultListener);
+  }
+
+  private static @Nullable ConsoleConfig ofNode(
+      Map<String, String> entries,
+      @Nullable BrokerConfig broker,
+      Supplier<@Nullable ConsoleZooKeeperAccess> zooKeeper,
+      @Nullable String defaultListener) {
+    if (defaultListener != null) {
+      entries.putIfAbsent(LISTENER, defaultListener);
+    }
+    if (entries.isEmpty()) {
+      return null;
+    }
+    Settings settings = settings(entries);
+    if (entries.getOrDefault(LISTENER, "").isBlank()) {
+      return null;
+    }
+    if (!settings.getBoolean(UI_ENABLED)) {
+      return create(settings, List.of(), null, null);
+    }
+    List<String> hosts = new ArrayList<>();
+    if (broker != null) {
+      broker.listeners().advertised().forEach(endpoint -> hosts.add(endpoint.host()));
+    }
+    return create(
+        settings,
+        hosts,
+        broker == null ? null : ConsoleKafkaAccess.ofBroker(settings, broker),
+        zooKeeper.get());
+  }
+
+  /**
+   * Creates the config of a console that runs without a server.
+   *
+   * @param entries the {@code castellan.console.*} keys, including the listener
+   * @param bootstrapServers the brokers, or empty to show only ZooKeeper
+   * @throws ConfigException naming the key that is unknown, invalid or unsafe
+   */
+  public static ConsoleConfig standalone(
+      Map<String, String> entries,
+      List<HostPort> bootstrapServers,
+      @Nullable ConsoleZooKeeperAccess zooKeeper) {
+    Settings settings = settings(entries);
+    return create(
+        settings,
+        List.of(),
+        bootstrapServers.isEmpty() ? null : ConsoleKafkaAccess.remote(settings, bootstrapServers),
+        zooKeeper);
+  }
+
+  private static Map<String, String> entries(
+      @Nullable ZooCfg zooKeeper, @Nullable Settings broker) {
+    Map<String, String> entries = new TreeMap<>();
+    if (zooKeeper != null) {
+      for (Map.Entry<String, String> entry : zooKeeper.settings().originals().entrySet()) {
+        if (entry.getKey().startsWith(ZOO_PREFIX + PREFIX)) {
+          entries.put(entry.getKey().substring(ZOO_PREFIX.length()), entry.getValue());
+        }
+      }
+    }
+    if (broker != null) {
+      for (Map.Entry<String, String> entry : broker.originals().entrySet()) {
+        if (entry.getKey().startsWith(PREFIX)) {
+          String inZooCfg = entries.put(entry.getKey(), entry.getValue());
+          if (inZooCfg != null && !inZooCfg.equals(entry.getValue().trim())) {
+            throw new ConfigException(
+                entry.getKey()
+                    + " has different values in zoo.cfg and server.properties. Set it in one file");
+          }
+        }
+      }
+    }
+    return entries;
+  }
+
+  /** Rejects unknown keys, because a misspelled key could leave the console unprotected. */
+  private static Settings settings(Map<String, String> entries) {
+    ConfigTable table = ConfigTable.console();
+    for (String name : entries.keySet()) {
+      if (table.find(name) == null) {
+        String nearest = table.nearest(name);
+        throw new ConfigException(
+            name
+                + " is not a console key. "
+                + (nearest == null ? "Remove it" : "Did you mean " + nearest + "?"));
+      }
+    }
+    return Settings.of(table, entries);
+  }
+
+  private static ConsoleConfig create(
+      Settings settings,
+      List<String> advertisedHosts,
+      @Nullable ConsoleKafkaAccess kafka,
+      @Nullable ConsoleZooKeeperAccess zooKeeper) {
+    InetSocketAddress address = parseAddress(settings.getText(LISTENER));
+    Set<String> hosts = new HashSet<>(List.of("localhost"));
+    hosts.add(address.getHostString().toLowerCase(Locale.ROOT));
+    for (List<String> names :
+        List.of(advertisedHosts, settings.getList(PREFIX + "allowed.hosts"))) {
+      names.forEach(name -> hosts.add(name.toLowerCase(Locale.ROOT)));
+    }
+    hosts.remove("");
+    ConsoleConfig config =
+        new ConsoleConfig(settings, address, tls(settings), Set.copyOf(hosts), kafka, zooKeeper);
+    if (config.isOpenToNetworkWithoutLogin() && !settings.getBoolean(ALLOW_ANONYMOUS)) {
+      throw new ConfigException(
+          LISTENER
+              + ": "
+              + settings.getText(LISTENER)
+              + " would open the console to the network without a login. Use a loopback address,"
+              + " add a SASL listener that users can log in to, set "
+              + UI_ENABLED
+              + "=false to serve only /metrics and /health, or set "
+              + ALLOW_ANONYMOUS
+              + "=true");
+    }
+    return config;
+  }
+
+  /** Parses {@code HOST:PORT}. An empty host means all interfaces, and port 0 a free port. */
+  private static InetSocketAddress parseAddress(String text) {
+    int colon = text.lastIndexOf(':');
+    String port = text.substring(colon + 1);
+    if (colon < 0
+        || text.contains("/")
+        || !port.matches("\\d{1,5}")
+        || Integer.parseInt(port) > 65535) {
+      throw new ConfigException(
+          LISTENER
+              + ": "
+              + text
+              + " is not a valid address. Use HOST:PORT, such as 127.0.0.1:8048");
+    }
+    if (colon == 0) {
+      return new InetSocketAddress(Integer.parseInt(port));
+    }
+    String host = text.substring(0, colon);
+    try {
+      return new InetSocketAddress(InetAddress.getByName(host), Integer.parseInt(port));
+    } catch (UnknownHostException e) {
+      throw new ConfigException(
+          LISTENER + ": cannot resolve " + host + ". Use a name or an address of this machine");
+    }
+  }
+
+  private static @Nullable TlsSettings tls(Settings settings) {
+    String store = PREFIX + "ssl.keystore";
+    String location = settings.getString(store + ".location");
+    if (location == null || location.isEmpty()) {
+      return null;
+    }
+    Map<String, String> entries = settings.originals();
+    return new TlsSettings(
+        new TlsStore(
+            store,
+            location,
+            settings.getText(store + ".type"),
+            entries.getOrDefault(store + ".password", "").trim(),
+            "",
+            entries.getOrDefault(PREFIX + "ssl.key.password", "").trim(),
+            ""),
+        noStore(),
+        List.of(),
+        List.of(),
+        TlsSettings.ClientCertificates.NONE,
+        new TlsSettings.Names(false, false, false),
+        new TlsSettings.Revocation(false, false),
+        true);
+  }
+
+  /** Returns a client TLS config that trusts the same servers but presents no certificate. */
+  static @Nullable TlsSettings withoutKeyStore(@Nullable TlsSettings tls) {
+    return tls == null
+        ? null
+        : new TlsSettings(
+            noStore(),
+            tls.trust(),
+            tls.protocols(),
+            tls.cipherSuites(),
+            TlsSettings.ClientCertificates.NONE,
+            tls.names(),
+            tls.revocation(),
+            tls.reloads(),
+            tls.algorithms());
+  }
+
+  private static TlsStore noStore() {
+    return new TlsStore(PREFIX + "ssl", "", "", "", "", "", "");
+  }
+
+  static @Nullable KafkaClientSecurityConfig commandConfig(Settings settings) {
+    String file = settings.getString(COMMAND_CONFIG);
+    return file == null || file.isEmpty() ? null : KafkaClientSecurityConfig.read(Path.of(file));
+  }
+
+  /** Returns whether the pages and the API are served, besides metrics and health checks. */
+  public boolean isUiEnabled() {
+    return settings.getBoolean(UI_ENABLED);
+  }
+
+  /** Returns whether every change is refused. */
+  public boolean isReadOnly() {
+    return settings.getBoolean(PREFIX + "read.only");
+  }
+
+  /** Returns whether anyone who reaches the listener may read the metrics. */
+  public boolean hasPublicMetrics() {
+    return !isUiEnabled() || settings.getBoolean(PREFIX + "public.metrics");
+  }
+
+  /** Returns whether users must log in with their Kafka credentials. */
+  public boolean requiresLogin() {
+    return kafka != null && !kafka.loginMechanisms().isEmpty();
+  }
+
+  /** Returns whether other machines can use the pages and the API without logging in. */
+  public boolean isOpenToNetworkWithoutLogin() {
+    return isUiEnabled() && !requiresLogin() && !address.getAddress().isLoopbackAddress();
+  }
+}

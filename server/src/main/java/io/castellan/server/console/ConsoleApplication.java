@@ -1,0 +1,63 @@
+package io.castellan.server.console;
+
+import io.castellan.server.console.client.ClusterAccess;
+import io.castellan.server.console.topics.TopicRoutes;
+import io.castellan.server.console.web.ConsoleAuthenticator;
+import io.castellan.server.console.web.ConsoleDispatcher;
+import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles the sections of the web console. That happens at the first request, so that a console
+ * nobody opens costs no startup time and little memory. Thread-safe.
+ */
+final class ConsoleApplication implements AutoCloseable {
+  private final ClusterAccess cluster;
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private @Nullable ConsoleDispatcher dispatcher;
+
+  ConsoleApplication(ClusterAccess cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Returns the dispatcher for the listener on the given port, creating it on first use. */
+  synchronized ConsoleDispatcher dispatcher(int port) {
+    if (dispatcher == null) {
+      dispatcher = new ConsoleDispatcher(cluster.config(), port, routes(), authenticator());
+    }
+    return dispatcher;
+  }
+
+  private RouteTable routes() {
+    RouteTable routes = new RouteTable();
+    TopicRoutes.addTo(routes);
+    return routes;
+  }
+
+  private ConsoleAuthenticator authenticator() {
+    ConsoleAuthenticator authenticator;
+    try {
+      authenticator =
+          resources.add(new ConsoleAuthenticator(cluster.config().kafka(), cluster.kafkaClients()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    BoundedWorkerPool cleaner = resources.add(new BoundedWorkerPool("console-sessions", 1, 1));
+    cluster
+        .transport()
+        .eventLoops()
+        .scheduleAtFixedRate(
+            () -> cleaner.tryExecute(authenticator::removeExpiredSessions), 5, 5, TimeUnit.MINUTES);
+    return authenticator;
+  }
+
+  @Override
+  public synchronized void close() {
+    resources.close();
+  }
+}

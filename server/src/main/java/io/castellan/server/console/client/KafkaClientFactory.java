@@ -1,0 +1,88 @@
+package io.castellan.server.console.client;
+
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.auth.PasswordSaslClientLogin;
+import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.auth.ScramClientLogin;
+import io.castellan.server.auth.ScramHash;
+import io.castellan.server.auth.oauth.OAuthBearerClientLogin;
+import io.castellan.server.auth.oauth.UnsecuredOAuthBearerMechanism;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.config.TlsSettings;
+import io.castellan.server.kafka.interbroker.ClientConfigLoginFactory;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.tls.TlsContext;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the console's clients of one Kafka cluster, each with its own identity. Thread-safe. */
+public final class KafkaClientFactory {
+  private static final InterBrokerClientConfig CLIENT_CONFIG =
+      new InterBrokerClientConfig("castellan-console", 3_000, 15_000, 32 << 20);
+
+  private final Codecs codecs = Codecs.interpreted();
+  private final NettyTransport transport;
+  private final Supplier<List<HostPort>> bootstrapServers;
+
+  /**
+   * Creates the factory.
+   *
+   * @param bootstrapServers returns the addresses to try first, or none while they are not known
+   */
+  public KafkaClientFactory(NettyTransport transport, Supplier<List<HostPort>> bootstrapServers) {
+    this.transport = transport;
+    this.bootstrapServers = bootstrapServers;
+  }
+
+  /**
+   * Creates a client with the credentials of a client config, if it has any.
+   *
+   * @throws IOException if a file cannot be read or a Kerberos login fails
+   */
+  public KafkaClusterClient create(KafkaClientSecurityConfig security) throws IOException {
+    return create(security.tls(), ClientConfigLoginFactory.create(security));
+  }
+
+  /**
+   * Creates a client that authenticates with what a user has typed.
+   *
+   * @param secret the password, or the token for OAUTHBEARER
+   */
+  public KafkaClusterClient create(
+      @Nullable TlsSettings tls, String mechanism, String user, String secret) {
+    if (mechanism.equals(UnsecuredOAuthBearerMechanism.NAME)) {
+      return create(tls, OAuthBearerClientLogin.withToken(secret));
+    }
+    ScramHash hash = ScramHash.forMechanismName(mechanism);
+    return create(
+        tls,
+        hash != null
+            ? new ScramClientLogin(hash, user, secret)
+            : new PasswordSaslClientLogin(mechanism, "kafka", "", user, secret));
+  }
+
+  private KafkaClusterClient create(@Nullable TlsSettings tls, @Nullable SaslClientLogin login) {
+    TlsContext context = tls == null ? null : TlsContext.open(tls);
+    return create(
+        transport.withSecurity(new InterBrokerTlsSaslInitializer(context, login, 0, codecs)));
+  }
+
+  private KafkaClusterClient create(NettyTransport secured) {
+    return new KafkaClusterClient(
+        bootstrapServers,
+        address ->
+            new InterBrokerClient(
+                secured.eventLoops().next(),
+                secured,
+                codecs,
+                address.host(),
+                address.port(),
+                CLIENT_CONFIG));
+  }
+}

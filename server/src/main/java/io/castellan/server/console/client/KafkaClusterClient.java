@@ -1,0 +1,211 @@
+package io.castellan.server.console.client;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A blocking client of a whole Kafka cluster, with one identity and one connection per broker.
+ * Thread-safe. A failure is thrown as a {@link ConsoleException}.
+ *
+ * <p>A broker handles the requests of a connection in order, and all users without a login share
+ * one client. A request must therefore not make the broker wait, as a Fetch with a wait time does.
+ */
+public final class KafkaClusterClient implements AutoCloseable {
+  /** The timeout to put into admin requests. It is shorter than the client's own. */
+  public static final int ADMIN_TIMEOUT_MS = 10_000;
+
+  /** The first Metadata version that can turn off the auto-creation of topics. */
+  private static final int METADATA_MIN_VERSION = 4;
+
+  private final Supplier<List<HostPort>> bootstrapServers;
+  private final Function<HostPort, InterBrokerClient> newClient;
+  private final Map<HostPort, NegotiatingBrokerConnection> connections = new ConcurrentHashMap<>();
+  private volatile Map<Integer, HostPort> brokers = Map.of();
+  private volatile @Nullable HostPort lastResponder;
+  private volatile boolean closed;
+
+  KafkaClusterClient(
+      Supplier<List<HostPort>> bootstrapServers, Function<HostPort, InterBrokerClient> newClient) {
+    this.bootstrapServers = bootstrapServers;
+    this.newClient = newClient;
+  }
+
+  /** Returns the live brokers and all topics that the user may describe. */
+  public Metadata.Response allMetadata() {
+    return fetchMetadata(null);
+  }
+
+  /** Returns the live brokers and the given topics, each of which may have an error code. */
+  public Metadata.Response metadata(Collection<String> topics) {
+    return fetchMetadata(
+        topics.stream().map(name -> new Metadata.Request.Topic(Uuid.ZERO, name)).toList());
+  }
+
+  /** Returns the metadata of one topic, which must exist and be visible to the user. */
+  public Metadata.Response.Topic topic(String name) {
+    if (!name.matches("[a-zA-Z0-9._-]{1,249}")) {
+      throw ConsoleException.notFound(
+          "There is no such topic. A topic name has up to 249 letters, digits, dots, underscores"
+              + " and hyphens.");
+    }
+    Metadata.Response.Topic topic = metadata(List.of(name)).topics().get(0);
+    KafkaErrors.check(topic.errorCode(), null, "describe topic " + name);
+    return topic;
+  }
+
+  /** Waits briefly until a topic's metadata shows a change that was just acknowledged. */
+  public void awaitMetadata(String topic, Predicate<Metadata.Response.Topic> showsChange) {
+    ChangePropagation.await(() -> showsChange.test(metadata(List.of(topic)).topics().get(0)));
+  }
+
+  private Metadata.Response fetchMetadata(@Nullable List<Metadata.Request.Topic> topics) {
+    Metadata.Response metadata =
+        sendToAnyBroker(
+            KafkaCall.of(new Metadata.Request(topics, false, false, false), Metadata.Response.class)
+                .since(METADATA_MIN_VERSION));
+    Map<Integer, HostPort> live = new TreeMap<>();
+    metadata.brokers().forEach(b -> live.put(b.nodeId(), new HostPort(b.host(), b.port())));
+    if (!live.equals(brokers)) {
+      brokers = live;
+      closeUnusedConnections();
+    }
+    return metadata;
+  }
+
+  private void closeUnusedConnections() {
+    Set<HostPort> used = candidates();
+    for (HostPort address : List.copyOf(connections.keySet())) {
+      NegotiatingBrokerConnection unused =
+          used.contains(address) ? null : connections.remove(address);
+      if (unused != null) {
+        unused.close();
+      }
+    }
+  }
+
+  /** Sends a request that any broker can serve, trying one broker after another. */
+  public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
+    ConsoleException failure = null;
+    for (HostPort address : candidates()) {
+      try {
+        T result = await(connection(address).send(call));
+        lastResponder = address;
+        return result;
+      } catch (ConsoleException e) {
+        if (e.status() != 503 || Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+        failure = failure == null ? e : failure;
+      }
+    }
+    throw failure != null
+        ? failure
+        : ConsoleException.unavailable(
+            "The broker in this process is not running yet. Its log says what it is waiting for.");
+  }
+
+  private Set<HostPort> candidates() {
+    Set<HostPort> candidates = new LinkedHashSet<>();
+    HostPort last = lastResponder;
+    if (last != null) {
+      candidates.add(last);
+    }
+    candidates.addAll(bootstrapServers.get());
+    candidates.addAll(brokers.values());
+    return candidates;
+  }
+
+  /** Sends a request to the controller. A KRaft cluster names a broker that forwards it. */
+  public <T> T sendToController(KafkaCall<?, T> call) {
+    int controllerId = metadata(List.of()).controllerId();
+    if (controllerId < 0) {
+      throw ConsoleException.unavailable(
+          "The cluster has no controller at the moment. Check that ZooKeeper has a quorum.");
+    }
+    return send(controllerId, call);
+  }
+
+  /** Sends a request to one broker and waits for the result. */
+  public <T> T send(int brokerId, KafkaCall<?, T> call) {
+    return await(sendAsync(brokerId, call));
+  }
+
+  /**
+   * Sends one request to each of several brokers in parallel, and waits for all results.
+   *
+   * @param onFailure receives the message for each broker that did not respond
+   * @return the results by broker id, without the brokers that did not respond
+   */
+  public <T> Map<Integer, T> sendToEach(
+      Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
+    Map<Integer, CompletableFuture<T>> pending = new TreeMap<>();
+    calls.forEach((brokerId, call) -> pending.put(brokerId, sendAsync(brokerId, call)));
+    Map<Integer, T> results = new TreeMap<>();
+    pending.forEach(
+        (brokerId, result) -> {
+          try {
+            results.put(brokerId, await(result));
+          } catch (ConsoleException e) {
+            onFailure.accept(e.getMessage());
+          }
+        });
+    return results;
+  }
+
+  /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */
+  public <T> CompletableFuture<T> sendAsync(int brokerId, KafkaCall<?, T> call) {
+    if (!brokers.containsKey(brokerId)) {
+      metadata(List.of());
+    }
+    HostPort address = brokers.get(brokerId);
+    return address == null
+        ? CompletableFuture.failedFuture(
+            ConsoleException.unavailable("Broker " + brokerId + " is not running."))
+        : connection(address).send(call);
+  }
+
+  /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
+  public static <T> T await(CompletableFuture<T> result) {
+    try {
+      return result.get();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw ConsoleException.unavailable("The console is shutting down.");
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
+  }
+
+  private NegotiatingBrokerConnection connection(HostPort address) {
+    NegotiatingBrokerConnection connection =
+        connections.computeIfAbsent(
+            address, key -> new NegotiatingBrokerConnection(newClient.apply(key)));
+    if (closed) {
+      connection.close(); // The session ended while this request was being handled.
+    }
+    return connection;
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    connections.values().forEach(NegotiatingBrokerConnection::close);
+  }
+}

@@ -1,0 +1,136 @@
+package io.castellan.server.console.client;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.kafka.interbroker.InterBrokerCallback;
+import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.metrics.CastellanVersion;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The console's connection to one broker, which chooses the version of each request from the
+ * broker's ApiVersions response. Thread-safe.
+ */
+final class NegotiatingBrokerConnection implements AutoCloseable {
+  private static final String SOFTWARE_NAME = "castellan-console";
+
+  /** The first ApiVersions version in which a client states its software (KIP-511). */
+  private static final int API_VERSIONS_WITH_SOFTWARE = 3;
+
+  private final InterBrokerClient client;
+
+  /** Null after a disconnect, because the broker may restart with a different release. */
+  private volatile ApiVersions.@Nullable Response supported;
+
+  NegotiatingBrokerConnection(InterBrokerClient client) {
+    this.client = client;
+    client.setDisconnectListener(() -> supported = null);
+  }
+
+  /** Sends a request. The result fails with a {@link ConsoleException} if there is no response. */
+  <R extends Record, T> CompletableFuture<T> send(KafkaCall<R, T> call) {
+    return supportedVersions()
+        .thenCompose(
+            versions -> {
+              int version = choose(versions, call.api(), call.minVersion(), call.maxVersion());
+              if (version < 0) {
+                throw new ConsoleException(
+                    501,
+                    "The broker at "
+                        + client.peer()
+                        + " does not support the "
+                        + call.api().displayName()
+                        + " request that this needs.");
+              }
+              return send(
+                  call.api(),
+                  version,
+                  call.request().apply(version),
+                  call.responseType(),
+                  call.convert());
+            });
+  }
+
+  private CompletableFuture<ApiVersions.Response> supportedVersions() {
+    ApiVersions.Response known = supported;
+    if (known != null) {
+      return CompletableFuture.completedFuture(known);
+    }
+    return sendApiVersions(0)
+        .thenApply(
+            versions -> {
+              int version =
+                  choose(
+                      versions,
+                      ApiKey.API_VERSIONS,
+                      API_VERSIONS_WITH_SOFTWARE,
+                      API_VERSIONS_WITH_SOFTWARE);
+              if (version >= 0) {
+                sendApiVersions(version); // Only tells the broker which software this is.
+              }
+              supported = versions;
+              return versions;
+            });
+  }
+
+  private CompletableFuture<ApiVersions.Response> sendApiVersions(int version) {
+    String softwareVersion =
+        CastellanVersion.TEXT.isEmpty()
+            ? "unknown"
+            : CastellanVersion.TEXT.replaceAll("[^A-Za-z0-9.]+", "-");
+    return send(
+        ApiKey.API_VERSIONS,
+        version,
+        new ApiVersions.Request(SOFTWARE_NAME, softwareVersion, null, -1),
+        ApiVersions.Response.class,
+        Function.identity());
+  }
+
+  /** Returns the highest version in the range that the broker supports, or -1. */
+  private static int choose(ApiVersions.Response supported, ApiKey api, int min, int max) {
+    for (ApiVersions.Response.ApiVersion range : supported.apiKeys()) {
+      if (range.apiKey() == api.id()) {
+        int version = Math.min(max, range.maxVersion());
+        return version >= Math.max(min, range.minVersion()) ? version : -1;
+      }
+    }
+    return -1;
+  }
+
+  private <R extends Record, T> CompletableFuture<T> send(
+      ApiKey api, int version, Record request, Class<R> responseType, Function<R, T> convert) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    client.send(
+        api,
+        version,
+        request,
+        responseType,
+        new InterBrokerCallback<R>() {
+          @Override
+          public void onResponse(R response) {
+            try {
+              result.complete(convert.apply(response));
+            } catch (RuntimeException e) {
+              result.completeExceptionally(e);
+            }
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            result.completeExceptionally(
+                reason.contains("failed to authenticate")
+                    ? ConsoleException.unauthenticated("Kafka rejected the credentials.")
+                    : ConsoleException.unavailable("No response from the " + reason + "."));
+          }
+        });
+    return result;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

@@ -1,0 +1,51 @@
+package io.castellan.server.console.topics;
+
+import io.castellan.server.console.client.ConfigResource;
+import io.castellan.server.console.web.ConsoleSession;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The effective config of a topic, and the actions that change it. */
+public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
+
+  /** One config key of a topic. */
+  record Key(String topic, String key) {}
+
+  /**
+   * A new value for a config key.
+   *
+   * @param value null for the empty string
+   */
+  record Change(String topic, String key, @Nullable String value) {
+    String valueOrEmpty() {
+      return Objects.requireNonNullElse(value, "");
+    }
+  }
+
+  static TopicConfigs fetch(ConsoleSession session, TopicRoutes.TopicName input) {
+    return new TopicConfigs(ConfigResource.topic(input.topic()).describe(session.kafka()));
+  }
+
+  static String set(ConsoleSession session, Change input) {
+    ConfigResource.topic(input.topic()).alter(session.kafka(), input.key(), input.valueOrEmpty());
+    return "Set " + input.key() + " to " + input.valueOrEmpty() + ".";
+  }
+
+  static String reset(ConsoleSession session, Key input) {
+    ConfigResource.topic(input.topic()).alter(session.kafka(), input.key(), null);
+    return "Reset " + input.key() + " to its default.";
+  }
+
+  /** Returns a warning if changing this key can lose records, and otherwise null. */
+  static @Nullable String consequencesOfChanging(String key) {
+    return switch (key) {
+      case "retention.ms", "retention.bytes" ->
+          "If this lowers the retention, the brokers delete the records beyond it.";
+      case "cleanup.policy" -> "The brokers may delete records that the current policy keeps.";
+      case "unclean.leader.election.enable" ->
+          "An unclean leader election can lose acknowledged records.";
+      default -> null;
+    };
+  }
+}

@@ -1,0 +1,102 @@
+package io.castellan.server.console.topics;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.LogDirUsage;
+import io.castellan.server.console.client.PartitionHealth;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.ConsoleSession;
+import io.castellan.server.console.web.Description;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A topic with one page of its partitions.
+ *
+ * @param id null if the cluster has no topic ids
+ * @param warnings what could not be fetched, and why
+ */
+public record TopicDetails(
+    String name,
+    @Nullable String id,
+    boolean internal,
+    PartitionHealth health,
+    @Description("End offsets minus start offsets; compacted topics hold fewer") long records,
+    @Description("The size of one replica of each partition; needs Describe on the cluster")
+        @Nullable Long sizeBytes,
+    ListPage<PartitionDetails> partitions,
+    List<String> warnings) {
+
+  /** Which topic, and which page of its partitions, to describe. */
+  public record Selection(String topic, @Nullable Integer page, @Nullable Integer pageSize) {}
+
+  /**
+   * One partition of the topic.
+   *
+   * @param leader null if the partition is offline
+   */
+  public record PartitionDetails(
+      int partition,
+      @Nullable Integer leader,
+      List<Integer> replicas,
+      List<Integer> isr,
+      PartitionHealth health,
+      @Nullable Long startOffset,
+      @Nullable Long endOffset,
+      @Nullable Long sizeBytes) {}
+
+  static TopicDetails fetch(ConsoleSession session, Selection input) {
+    KafkaClusterClient kafka = session.kafka();
+    Metadata.Response.Topic topic = kafka.topic(input.topic());
+    Set<Integer> leaders = new TreeSet<>();
+    topic.partitions().stream()
+        .filter(p -> p.leaderId() >= 0)
+        .forEach(p -> leaders.add(p.leaderId()));
+
+    Set<String> warnings = new LinkedHashSet<>();
+    List<Metadata.Response.Topic> topics = List.of(topic);
+    Map<PartitionId, Long> starts =
+        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, warnings::add);
+    Map<PartitionId, Long> ends =
+        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, warnings::add);
+    Map<PartitionId, Long> sizes =
+        LogDirUsage.fetch(kafka, leaders, topics, warnings::add).partitionSizes();
+
+    List<Metadata.Response.Partition> sorted =
+        topic.partitions().stream()
+            .sorted(Comparator.comparingInt(Metadata.Response.Partition::partitionIndex))
+            .toList();
+    return new TopicDetails(
+        input.topic(),
+        topic.topicId().equals(Uuid.ZERO) ? null : topic.topicId().toString(),
+        topic.isInternal(),
+        PartitionHealth.of(topic),
+        ends.entrySet().stream()
+            .mapToLong(end -> end.getValue() - starts.getOrDefault(end.getKey(), end.getValue()))
+            .sum(),
+        sizes.values().stream().reduce(Long::sum).orElse(null),
+        ListPage.of(sorted, input.page(), input.pageSize())
+            .map(
+                partition -> {
+                  PartitionId id = new PartitionId(input.topic(), partition.partitionIndex());
+                  return new PartitionDetails(
+                      partition.partitionIndex(),
+                      partition.leaderId() < 0 ? null : partition.leaderId(),
+                      partition.replicaNodes(),
+                      partition.isrNodes(),
+                      PartitionHealth.of(partition),
+                      starts.get(id),
+                      ends.get(id),
+                      sizes.get(id));
+                }),
+        List.copyOf(warnings));
+  }
+}

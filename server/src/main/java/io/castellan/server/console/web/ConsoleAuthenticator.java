@@ -1,0 +1,208 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.config.ConsoleKafkaAccess;
+import io.castellan.server.console.client.KafkaClientFactory;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.lane.Clock;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the session of a console request. The console has no user database: a login succeeds if a
+ * broker accepts the credentials with SASL. Thread-safe.
+ */
+public final class ConsoleAuthenticator implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ConsoleAuthenticator.class);
+  private static final String OAUTHBEARER = "OAUTHBEARER";
+  private static final int MAX_CREDENTIAL_CHARS = 16 * 1024;
+
+  private final SecureRandom random = new SecureRandom();
+  private final SessionStore sessions = new SessionStore(Clock.SYSTEM);
+  private final @Nullable ConsoleKafkaAccess access;
+  private final KafkaClientFactory clients;
+  private final List<String> mechanisms;
+
+  /** Shared by all visitors who have not logged in. It has no Kafka client if they must log in. */
+  private final ConsoleSession anonymous;
+
+  /**
+   * What a user has entered to log in.
+   *
+   * @param user empty for a token
+   * @param secret the password or the token
+   */
+  record Credentials(String user, String secret) {
+    /** SASL messages use control characters to separate their fields. */
+    boolean isWellFormed() {
+      String both = user + secret;
+      return !secret.isEmpty()
+          && both.length() <= MAX_CREDENTIAL_CHARS
+          && both.chars().noneMatch(Character::isISOControl);
+    }
+
+    @Override
+    public String toString() {
+      return "Credentials[" + user + "]";
+    }
+  }
+
+  /**
+   * Creates the authenticator.
+   *
+   * @param access null if the console has no Kafka cluster
+   * @throws IOException if the credentials that all visitors share cannot be loaded
+   */
+  public ConsoleAuthenticator(@Nullable ConsoleKafkaAccess access, KafkaClientFactory clients)
+      throws IOException {
+    this.access = access;
+    this.clients = clients;
+    this.mechanisms = access == null ? List.of() : access.loginMechanisms();
+    boolean shared = access != null && mechanisms.isEmpty();
+    this.anonymous =
+        new ConsoleSession(
+            null,
+            shared ? clients.create(Objects.requireNonNull(access).users()) : null,
+            isRestricted(),
+            newSecret());
+  }
+
+  private boolean isRestricted() {
+    return access != null && access.restrictsAccess();
+  }
+
+  boolean requiresLogin() {
+    return !mechanisms.isEmpty();
+  }
+
+  boolean acceptsPasswords() {
+    return mechanisms.stream().anyMatch(mechanism -> !mechanism.equals(OAUTHBEARER));
+  }
+
+  boolean acceptsTokens() {
+    return mechanisms.contains(OAUTHBEARER);
+  }
+
+  ConsoleSession anonymous() {
+    return anonymous;
+  }
+
+  /** Returns the session that a cookie names, or else the anonymous one. */
+  ConsoleSession fromCookie(@Nullable String sessionId) {
+    ConsoleSession session = sessionId == null ? null : sessions.find("cookie " + sessionId);
+    return session == null ? anonymous : session;
+  }
+
+  /** Returns the session of an API client's Authorization header, logging in if it is new. */
+  ConsoleSession fromAuthorizationHeader(String header, String client) {
+    String key = "header " + header;
+    ConsoleSession session = sessions.find(key);
+    return session != null ? session : sessions.add(key, logIn(parse(header), client));
+  }
+
+  private static Credentials parse(String header) {
+    String[] parts = header.strip().split(" +", 2);
+    if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {
+      return new Credentials("", parts[1]);
+    }
+    if (parts.length == 2 && parts[0].equalsIgnoreCase("Basic")) {
+      try {
+        String[] pair =
+            new String(Base64.getDecoder().decode(parts[1]), StandardCharsets.UTF_8).split(":", 2);
+        if (pair.length == 2) {
+          return new Credentials(pair[0], pair[1]);
+        }
+      } catch (IllegalArgumentException notBase64) {
+        // Reported below, like any other malformed header.
+      }
+    }
+    throw ConsoleException.unauthenticated("The Authorization header must be Basic or Bearer.");
+  }
+
+  /** Tries each enabled mechanism, because a user may have credentials for only one of them. */
+  ConsoleSession logIn(Credentials credentials, String client) {
+    boolean isToken = credentials.user().isEmpty();
+    boolean plausible = credentials.isWellFormed();
+    for (String mechanism : plausible ? mechanisms : List.<String>of()) {
+      KafkaClusterClient kafka =
+          isToken == mechanism.equals(OAUTHBEARER) ? connect(mechanism, credentials) : null;
+      if (kafka != null) {
+        String user = isToken ? TokenSubject.of(credentials.secret()) : credentials.user();
+        log.info("Console login succeeded user={} mechanism={} client={}", user, mechanism, client);
+        return new ConsoleSession(user, kafka, true, newSecret());
+      }
+    }
+    log.warn("Console login failed user={} client={}", plausible ? credentials.user() : "", client);
+    throw ConsoleException.unauthenticated(
+        isToken && acceptsTokens()
+            ? "Kafka did not accept this token."
+            : "Kafka did not accept this user name and password.");
+  }
+
+  /** Returns a client that has authenticated, or null if the broker rejects the credentials. */
+  private @Nullable KafkaClusterClient connect(String mechanism, Credentials credentials) {
+    KafkaClusterClient kafka =
+        clients.create(
+            Objects.requireNonNull(access).users().tls(),
+            mechanism,
+            credentials.user(),
+            credentials.secret());
+    try {
+      kafka.metadata(List.of());
+      return kafka;
+    } catch (ConsoleException e) {
+      kafka.close();
+      if (e.status() == 401) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  /** Returns a session of its own for a visitor of a console that has no login. */
+  ConsoleSession newVisitorSession() {
+    return new ConsoleSession(
+        null,
+        anonymous.hasKafka() ? anonymous.kafka() : null,
+        isRestricted(),
+        anonymous.csrfToken());
+  }
+
+  /** Stores a session and returns the id for its cookie. */
+  String store(ConsoleSession session) {
+    String id = newSecret();
+    sessions.add("cookie " + id, session);
+    return id;
+  }
+
+  void logOut(ConsoleSession session) {
+    sessions.remove(session);
+  }
+
+  /** Closes the connections of sessions that have expired. It may block briefly. */
+  public void removeExpiredSessions() {
+    sessions.removeExpired();
+  }
+
+  private String newSecret() {
+    byte[] bytes = new byte[32];
+    random.nextBytes(bytes);
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
+  }
+
+  @Override
+  public void close() {
+    sessions.close();
+    anonymous.close();
+    if (anonymous.hasKafka()) {
+      anonymous.kafka().close();
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.console.common.Urls;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The console's two cookies: the session id, and the notice that the next page shows after an
+ * action. Their names include the port, because browsers share cookies between the ports of a host.
+ */
+final class ConsoleCookies {
+  private static final int MAX_NOTICE_CHARS = 300;
+  private static final int NOTICE_SECONDS = 30;
+
+  private final String sessionName;
+  private final String noticeName;
+  private final String attributes;
+
+  ConsoleCookies(int port, boolean https) {
+    sessionName = "castellan_session_" + port;
+    noticeName = "castellan_notice_" + port;
+    attributes = "; Path=/; HttpOnly; SameSite=Lax" + (https ? "; Secure" : "");
+  }
+
+  @Nullable String sessionId(ConsoleRequest request) {
+    return request.cookie(sessionName);
+  }
+
+  String setSessionId(String id) {
+    return sessionName + "=" + id + attributes;
+  }
+
+  String clearSessionId() {
+    return sessionName + "=; Max-Age=0" + attributes;
+  }
+
+  @Nullable String notice(ConsoleRequest request) {
+    String encoded = request.cookie(noticeName);
+    try {
+      return encoded == null ? null : URLDecoder.decode(encoded, StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException malformed) {
+      return null;
+    }
+  }
+
+  String setNotice(String text) {
+    String shortened =
+        text.length() > MAX_NOTICE_CHARS ? text.substring(0, MAX_NOTICE_CHARS) + "…" : text;
+    return noticeName + "=" + Urls.encode(shortened) + "; Max-Age=" + NOTICE_SECONDS + attributes;
+  }
+
+  String clearNotice() {
+    return noticeName + "=; Max-Age=0" + attributes;
+  }
+}

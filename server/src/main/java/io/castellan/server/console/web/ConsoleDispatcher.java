@@ -1,0 +1,253 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.http.HttpRequestContext;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes a console request through its checks, its session and its route to a response. Thread-safe.
+ * It blocks, so it runs on the console's worker threads.
+ */
+public final class ConsoleDispatcher {
+  private static final Logger log = LoggerFactory.getLogger(ConsoleDispatcher.class);
+  private static final String CONFIRMED_FIELD = "_confirmed";
+
+  private final ConsoleConfig config;
+  private final RouteTable routes;
+  private final ConsoleAuthenticator authenticator;
+  private final RequestOriginCheck originCheck;
+  private final ConsoleCookies cookies;
+  private final PageRenderer renderer;
+  private final LoginPages loginPages;
+
+  /** The JSON response to an action. */
+  record ActionResult(String message) {}
+
+  /** The JSON response to a request that failed. */
+  record ErrorResult(String error) {}
+
+  /**
+   * Creates the dispatcher.
+   *
+   * @param port the port that the listener is bound to
+   */
+  public ConsoleDispatcher(
+      ConsoleConfig config, int port, RouteTable routes, ConsoleAuthenticator authenticator) {
+    this.config = config;
+    this.routes = routes;
+    this.authenticator = authenticator;
+    this.originCheck = new RequestOriginCheck(config.allowedHosts());
+    this.cookies = new ConsoleCookies(port, config.tls() != null);
+    this.renderer = new PageRenderer(config, cookies);
+    this.loginPages = new LoginPages(authenticator, cookies, renderer);
+  }
+
+  /** Handles a request for a page, a file or the API, and responds to it. */
+  public void handle(HttpRequestContext http, byte[] body) {
+    ConsoleRequest request = new ConsoleRequest(http, body);
+    ConsoleSession session = authenticator.anonymous();
+    ConsoleResponse response;
+    try {
+      originCheck.checkHeaders(request);
+      session = session(request);
+      response = dispatch(request, session);
+    } catch (RuntimeException e) {
+      response = failure(request, session, e);
+    }
+    response.sendTo(http);
+  }
+
+  /**
+   * Runs a responder if the request's user has Describe permission on the cluster, and otherwise
+   * refuses the request.
+   */
+  public void ifMayDescribeCluster(
+      HttpRequestContext http, Consumer<HttpRequestContext> responder) {
+    ConsoleRequest request = new ConsoleRequest(http, new byte[0]);
+    ConsoleSession session = authenticator.anonymous();
+    try {
+      originCheck.checkHeaders(request);
+      session = session(request);
+      requireLogin(session);
+      if (!session.clusterPermissions().describe()) {
+        throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
+      }
+    } catch (RuntimeException e) {
+      failure(request, session, e).sendTo(http);
+      return;
+    }
+    responder.accept(http);
+  }
+
+  private ConsoleSession session(ConsoleRequest request) {
+    String authorization = request.http().header("Authorization");
+    return authorization != null && request.isApi() && authenticator.requiresLogin()
+        ? authenticator.fromAuthorizationHeader(authorization, request.http().remoteAddress())
+        : authenticator.fromCookie(cookies.sessionId(request));
+  }
+
+  private void requireLogin(ConsoleSession session) {
+    if (authenticator.requiresLogin() && session.user() == null) {
+      throw ConsoleException.unauthenticated("Log in with your Kafka credentials.");
+    }
+  }
+
+  private ConsoleResponse dispatch(ConsoleRequest request, ConsoleSession session) {
+    String path = request.rawPath();
+    if (request.isRead() && path.startsWith(StaticAssets.PREFIX)) {
+      return StaticAssets.serve(request);
+    }
+    if (path.equals(LoginPages.LOGIN_PATH)) {
+      return loginPages.logIn(request, session);
+    }
+    requireLogin(session);
+    if (!request.isRead() && path.equals(LoginPages.LOGOUT_PATH)) {
+      return loginPages.logOut(request, session);
+    }
+    if (request.isRead() && path.equals(ConsoleRequest.API_PREFIX + "/openapi.json")) {
+      return ConsoleResponse.json(200, OpenApiDocument.of(routes));
+    }
+    RouteTable.Match match = routes.find(request.method(), request.segments(), request.isApi());
+    Map<String, List<String>> fields = request.fields();
+    match.pathVariables().forEach((name, value) -> fields.put(name, List.of(value)));
+    return match.route() instanceof QueryRoute<?, ?> query
+        ? query(request, session, query, fields)
+        : action(request, session, (ActionRoute<?>) match.route(), fields);
+  }
+
+  private <I extends Record, O extends Record> ConsoleResponse query(
+      ConsoleRequest request,
+      ConsoleSession session,
+      QueryRoute<I, O> route,
+      Map<String, List<String>> fields) {
+    I input = ParameterBinder.bind(route.inputType(), fields, "");
+    O model = route.handler().handle(session, input);
+    if (model instanceof Download file) {
+      return ConsoleResponse.download(file);
+    }
+    return request.isApi()
+        ? ConsoleResponse.json(200, ConsoleJson.write(model))
+        : renderer.render(
+            request,
+            session,
+            200,
+            Objects.requireNonNull(route.template()),
+            Map.of("input", input, "model", model));
+  }
+
+  private <I extends Record> ConsoleResponse action(
+      ConsoleRequest request,
+      ConsoleSession session,
+      ActionRoute<I> route,
+      Map<String, List<String>> fields) {
+    RequestOriginCheck.checkAction(request, session.csrfToken());
+    if (config.isReadOnly() && route.changesCluster()) {
+      throw ConsoleException.forbidden("The console is read-only (castellan.console.read.only).");
+    }
+    I input = ParameterBinder.bind(route.inputType(), fields, request.json());
+    String consequences = route.consequences(input);
+    if (consequences != null && !request.isApi() && !fields.containsKey(CONFIRMED_FIELD)) {
+      return askForConfirmation(request, session, route.describe(input), consequences);
+    }
+    boolean needsOwnSession = !route.changesCluster() && session == authenticator.anonymous();
+    ConsoleSession actor = needsOwnSession ? authenticator.newVisitorSession() : session;
+    String message;
+    try {
+      message = runAndLog(request, actor, route, input);
+    } catch (RuntimeException e) {
+      if (needsOwnSession) {
+        actor.close();
+      }
+      throw e;
+    }
+    if (request.isApi()) {
+      return ConsoleResponse.json(200, ConsoleJson.write(new ActionResult(message)));
+    }
+    ConsoleResponse response =
+        ConsoleResponse.redirect(request, route.redirect(input)).cookie(cookies.setNotice(message));
+    return needsOwnSession
+        ? response.cookie(cookies.setSessionId(authenticator.store(actor)))
+        : response;
+  }
+
+  private static <I extends Record> String runAndLog(
+      ConsoleRequest request, ConsoleSession session, ActionRoute<I> route, I input) {
+    String user = Objects.requireNonNullElse(session.user(), "(anonymous)");
+    String client = request.http().remoteAddress();
+    try {
+      String message = route.handler().handle(session, input);
+      log.info(
+          "Console action succeeded user={} client={} action=[{}]",
+          user,
+          client,
+          route.describe(input));
+      return message;
+    } catch (ConsoleException e) {
+      // The message is not logged, because a broker's error may quote a value that is secret.
+      log.warn(
+          "Console action failed user={} client={} httpStatus={} action=[{}]",
+          user,
+          client,
+          e.status(),
+          route.describe(input));
+      throw e;
+    }
+  }
+
+  /** Responds with a dialog whose form repeats the request, marked as confirmed. */
+  private ConsoleResponse askForConfirmation(
+      ConsoleRequest request, ConsoleSession session, String description, String consequences) {
+    Map<String, List<String>> fields = new LinkedHashMap<>(request.fields());
+    fields.put(CONFIRMED_FIELD, List.of("true"));
+    Map<String, Object> values =
+        Map.of("description", description, "consequences", consequences, "fields", fields);
+    return request.isFromHtmx()
+        ? renderer
+            .render(request, session, 200, "components/confirmDialog.jte", values)
+            .header("HX-Retarget", "#dialog")
+            .header("HX-Reswap", "innerHTML")
+        : renderer.render(request, session, 200, "confirm.jte", values);
+  }
+
+  private ConsoleResponse failure(
+      ConsoleRequest request, ConsoleSession session, RuntimeException cause) {
+    ConsoleException failure =
+        cause instanceof ConsoleException known ? known : unexpected(request, cause);
+    boolean needsLogin = failure.status() == 401 && authenticator.requiresLogin();
+    if (needsLogin && !request.rawPath().equals(LoginPages.LOGIN_PATH)) {
+      authenticator.logOut(session); // Kafka no longer accepts the session's credentials.
+      if (!request.isApi()) {
+        return LoginPages.redirectToLogin(request);
+      }
+    }
+    if (request.isApi()) {
+      ConsoleResponse response =
+          ConsoleResponse.json(
+              failure.status(), ConsoleJson.write(new ErrorResult(failure.getMessage())));
+      // The challenge would make a browser show its own password prompt for a page's chart data.
+      return needsLogin && request.http().header("Sec-Fetch-Mode") == null
+          ? response.header("WWW-Authenticate", "Basic realm=\"Castellan\", charset=\"UTF-8\"")
+          : response;
+    }
+    String template = request.isFromHtmx() ? "components/failure.jte" : "error.jte";
+    return renderer.render(
+        request, session, failure.status(), template, Map.of("failure", failure));
+  }
+
+  private static ConsoleException unexpected(ConsoleRequest request, RuntimeException cause) {
+    log.error(
+        "Failed to handle a console request method={} path={}",
+        request.http().method(),
+        request.rawPath(),
+        cause);
+    return new ConsoleException(
+        500, "The console failed to handle this request. The server's log has the details.");
+  }
+}

@@ -1,0 +1,119 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.http.HttpRequestContext;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.cookie.Cookie;
+import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** An HTTP request to the console, with its complete body. Immutable. */
+final class ConsoleRequest {
+  static final String API_PREFIX = "/api/v1";
+
+  /** The form field that names the real method, because a form can only be sent with POST. */
+  static final String METHOD_FIELD = "_method";
+
+  private static final String FORM_TYPE = "application/x-www-form-urlencoded";
+  private static final String JSON_TYPE = "application/json";
+
+  private final HttpRequestContext http;
+  private final String body;
+
+  ConsoleRequest(HttpRequestContext http, byte[] body) {
+    this.http = http;
+    this.body = new String(body, StandardCharsets.UTF_8);
+  }
+
+  HttpRequestContext http() {
+    return http;
+  }
+
+  /** Returns the path as it was sent. */
+  String rawPath() {
+    return new QueryStringDecoder(http.uri()).rawPath();
+  }
+
+  /** Returns whether the client is a program, which expects no HTML. */
+  boolean isApi() {
+    return rawPath().startsWith("/api/") || rawPath().equals("/metrics");
+  }
+
+  /** Returns whether htmx sent the request, so that the response becomes a part of a page. */
+  boolean isFromHtmx() {
+    return http.header("HX-Request") != null;
+  }
+
+  boolean isRead() {
+    return http.method().equals("GET") || http.method().equals("HEAD");
+  }
+
+  String method() {
+    if (isRead()) {
+      return "GET";
+    }
+    String override = field(METHOD_FIELD);
+    return override == null || override.equals("GET") || isApi() ? http.method() : override;
+  }
+
+  /** Returns the decoded segments of the path, without the API prefix. */
+  List<String> segments() {
+    String path = rawPath();
+    return Route.segments(
+            path.startsWith(API_PREFIX + "/") ? path.substring(API_PREFIX.length()) : path)
+        .stream()
+        .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8))
+        .toList();
+  }
+
+  /** Returns the query parameters and the form fields. */
+  Map<String, List<String>> fields() {
+    Map<String, List<String>> fields = new LinkedHashMap<>(http.parameters());
+    if (hasContentType(FORM_TYPE)) {
+      try {
+        fields.putAll(new QueryStringDecoder(body, false).parameters());
+      } catch (IllegalArgumentException e) {
+        throw ConsoleException.badRequest("The form data is not URL-encoded correctly.");
+      }
+    }
+    return fields;
+  }
+
+  @Nullable String field(String name) {
+    List<String> values = fields().get(name);
+    return values == null ? null : values.get(0);
+  }
+
+  /** Returns the body if it is JSON, and otherwise an empty string. */
+  String json() {
+    return isJson() ? body : "";
+  }
+
+  boolean isJson() {
+    return hasContentType(JSON_TYPE);
+  }
+
+  private boolean hasContentType(String mediaType) {
+    String header = http.header("Content-Type");
+    return header != null
+        && header.split(";", 2)[0].strip().toLowerCase(Locale.ROOT).equals(mediaType);
+  }
+
+  @Nullable String cookie(String name) {
+    String header = http.header("Cookie");
+    if (header != null) {
+      for (Cookie cookie : ServerCookieDecoder.LAX.decode(header)) {
+        if (cookie.name().equals(name)) {
+          return cookie.value();
+        }
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,72 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.http.HttpRequestContext;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** A response of the console that is being assembled. Every response gets the security headers. */
+final class ConsoleResponse {
+  /** Allows only the console's own files: no inline script or style, no other site, no framing. */
+  private static final String CONTENT_SECURITY_POLICY =
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+          + " connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+
+  private final int status;
+  private final String contentType;
+  private final byte[] body;
+  private final Map<String, Object> headers = new LinkedHashMap<>();
+  private final List<String> cookies = new ArrayList<>();
+
+  ConsoleResponse(int status, String contentType, byte[] body) {
+    this.status = status;
+    this.contentType = contentType;
+    this.body = body;
+    headers.put("Content-Security-Policy", CONTENT_SECURITY_POLICY);
+    headers.put("X-Content-Type-Options", "nosniff");
+    headers.put("Referrer-Policy", "same-origin");
+    headers.put("Cache-Control", "no-store");
+  }
+
+  static ConsoleResponse html(int status, String html) {
+    return text(status, "text/html; charset=utf-8", html);
+  }
+
+  static ConsoleResponse json(int status, String json) {
+    return text(status, "application/json", json + "\n");
+  }
+
+  static ConsoleResponse text(int status, String contentType, String text) {
+    return new ConsoleResponse(status, contentType, text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Sends the browser to another page. htmx would otherwise load it into a part of this one. */
+  static ConsoleResponse redirect(ConsoleRequest request, String url) {
+    return request.isFromHtmx()
+        ? html(200, "").header("HX-Redirect", url)
+        : html(303, "").header("Location", url);
+  }
+
+  static ConsoleResponse download(Download file) {
+    String name = file.fileName().replaceAll("[^A-Za-z0-9._-]", "_");
+    return new ConsoleResponse(200, file.contentType(), file.content())
+        .header("Content-Disposition", "attachment; filename=\"" + name + "\"");
+  }
+
+  ConsoleResponse header(String name, String value) {
+    headers.put(name, value);
+    return this;
+  }
+
+  ConsoleResponse cookie(String setCookieValue) {
+    cookies.add(setCookieValue);
+    return header("Cache-Control", "no-store");
+  }
+
+  void sendTo(HttpRequestContext http) {
+    headers.put("Set-Cookie", cookies);
+    http.respond(status, contentType, headers, body);
+  }
+}

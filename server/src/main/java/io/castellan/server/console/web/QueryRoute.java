@@ -1,0 +1,64 @@
+package io.castellan.server.console.web;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A console route that reads and never changes anything. It is a JSON endpoint, and also a page
+ * once it has a template.
+ *
+ * @param <O> the record that is written as JSON and passed to the template, or {@link Download}
+ */
+public final class QueryRoute<I extends Record, O extends Record> extends Route<I> {
+  private final Class<O> outputType;
+  private final RouteHandler<I, O> handler;
+  private @Nullable String template;
+  private boolean inApi = true;
+
+  QueryRoute(
+      String path,
+      String summary,
+      Class<I> inputType,
+      Class<O> outputType,
+      RouteHandler<I, O> handler) {
+    super("GET", path, summary, inputType);
+    this.outputType = outputType;
+    this.handler = handler;
+  }
+
+  /**
+   * Serves the route as a page too. The template may declare the parameters {@code page} (the
+   * {@link PageContext}), {@code input} and {@code model} (the handler's result).
+   */
+  public QueryRoute<I, O> page(String templateName) {
+    template = templateName;
+    return this;
+  }
+
+  /** Serves the route only as a page, such as an empty form. */
+  public QueryRoute<I, O> pageOnly(String templateName) {
+    inApi = false;
+    return page(templateName);
+  }
+
+  @Override
+  boolean isInApi() {
+    return inApi;
+  }
+
+  @Override
+  boolean isInUi() {
+    return template != null || outputType == Download.class;
+  }
+
+  Class<O> outputType() {
+    return outputType;
+  }
+
+  RouteHandler<I, O> handler() {
+    return handler;
+  }
+
+  @Nullable String template() {
+    return template;
+  }
+}

@@ -1,0 +1,87 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.lane.Clock;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The console's open sessions, by secret key. Sessions expire, and their number is bounded because
+ * each holds connections. Thread-safe.
+ */
+final class SessionStore implements AutoCloseable {
+  static final int MAX_SESSIONS = 200;
+  static final long IDLE_TIMEOUT_MS = TimeUnit.MINUTES.toMillis(30);
+  static final long MAX_LIFETIME_MS = TimeUnit.HOURS.toMillis(8);
+
+  private record Entry(ConsoleSession session, long createdMs, long lastUsedMs) {}
+
+  private final Clock clock;
+
+  /** In the order of last use. */
+  private final Map<String, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+
+  SessionStore(Clock clock) {
+    this.clock = clock;
+  }
+
+  /** Returns a session that has not expired, and records its use. */
+  @Nullable ConsoleSession find(String key) {
+    removeExpired();
+    synchronized (this) {
+      Entry entry =
+          entries.computeIfPresent(
+              key, (k, old) -> new Entry(old.session(), old.createdMs(), clock.monotonicMs()));
+      return entry == null ? null : entry.session();
+    }
+  }
+
+  /**
+   * Stores a session, ending the least recently used one if there are too many.
+   *
+   * @return the given session, or the one that another thread has just stored under the same key
+   */
+  ConsoleSession add(String key, ConsoleSession session) {
+    Entry existing;
+    synchronized (this) {
+      long now = clock.monotonicMs();
+      existing = entries.putIfAbsent(key, new Entry(session, now, now));
+    }
+    if (existing != null) {
+      session.close();
+      return existing.session();
+    }
+    removeIf(entry -> entries.size() > MAX_SESSIONS);
+    return session;
+  }
+
+  void remove(ConsoleSession session) {
+    removeIf(entry -> entry.session() == session);
+  }
+
+  void removeExpired() {
+    long now = clock.monotonicMs();
+    removeIf(
+        entry ->
+            now - entry.lastUsedMs() > IDLE_TIMEOUT_MS
+                || now - entry.createdMs() > MAX_LIFETIME_MS);
+  }
+
+  /** Closes the removed sessions outside the lock, because closing a connection may block. */
+  private void removeIf(Predicate<Entry> condition) {
+    List<ConsoleSession> removed = new ArrayList<>();
+    synchronized (this) {
+      entries.values().removeIf(entry -> condition.test(entry) && removed.add(entry.session()));
+    }
+    removed.forEach(ConsoleSession::close);
+  }
+
+  @Override
+  public void close() {
+    removeIf(entry -> true);
+  }
+}

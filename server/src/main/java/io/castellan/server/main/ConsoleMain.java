@@ -1,0 +1,35 @@
+package io.castellan.server.main;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.console.ConsoleServer;
+import io.castellan.server.console.StandaloneConsoleOptions;
+import io.castellan.server.console.common.LocalServers;
+import java.io.IOException;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+
+/** The main class of {@code castellan console}, which runs the web console without a server. */
+public final class ConsoleMain {
+  private static final int EXIT_FAILED = 1;
+  private static final int EXIT_USAGE = 2;
+
+  private ConsoleMain() {}
+
+  /** Starts the console, whose event loop then keeps the process running. */
+  public static void main(String[] arguments) {
+    List<String> args = List.of(arguments);
+    if (args.contains("--help") || args.contains("-h")) {
+      System.out.print(StandaloneConsoleOptions.USAGE);
+      return;
+    }
+    try {
+      ConsoleServer console =
+          ConsoleServer.start(StandaloneConsoleOptions.parse(args), LocalServers.NONE);
+      Runtime.getRuntime().addShutdownHook(new Thread(console::close, "console-shutdown-hook"));
+      LoggerFactory.getLogger(ConsoleMain.class).info("The console is at {}", console.url());
+    } catch (ConfigException | IOException e) {
+      System.err.println("castellan: " + e.getMessage());
+      System.exit(e instanceof ConfigException ? EXIT_USAGE : EXIT_FAILED);
+    }
+  }
+}

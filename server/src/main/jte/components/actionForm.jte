@@ -1,0 +1,17 @@
+<%-- A form that runs an action route. A failure appears inside it, so the user's input is kept. --%>
+@import gg.jte.Content
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param String action
+@param String method = "POST"
+@param String cssClass = "form"
+@param boolean allowedIfReadOnly = false
+@param Content content
+@if(allowedIfReadOnly || !page.isReadOnly())
+  <form class="${cssClass}" method="post" action="${action}" hx-post="${action}" hx-target="find .form-feedback" hx-sync="this:drop">
+    <input type="hidden" name="_csrf" value="${page.csrfToken()}">
+    <input type="hidden" name="_method" value="${method}">
+    ${content}
+    <div class="form-feedback" aria-live="polite"></div>
+  </form>
+@endif

@@ -1,0 +1,10 @@
+<%-- Content that is reloaded from the same page every few seconds. The id must be unique. --%>
+@import gg.jte.Content
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param String id = "live"
+@param int seconds = 5
+@param Content content
+<div id="${id}" class="stack" data-live hx-get="${page.url()}" hx-trigger="every ${seconds}s" hx-select="#${id}" hx-swap="outerHTML" hx-sync="this:drop" hx-disinherit="*">
+  ${content}
+</div>

@@ -1,0 +1,23 @@
+@import io.castellan.server.console.common.ConsoleException
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param ConsoleException failure
+!{String title = switch (failure.status()) {
+  case 401 -> "Not logged in";
+  case 403 -> "Not allowed";
+  case 404 -> "Not found";
+  case 501 -> "Not supported";
+  case 502, 503 -> "The cluster did not respond";
+  case 500 -> "Something went wrong";
+  default -> "That did not work";
+};}
+@template.layout(page = page, title = title, content = @`
+  <section class="card empty">
+    <h1>${title}</h1>
+    <p role="alert">${failure.getMessage()}</p>
+    <div class="actions">
+      @if(failure.status() >= 500)<a class="button primary" href="${page.url()}">Try again</a>@endif
+      <a class="button" href="/">Go to the overview</a>
+    </div>
+  </section>
+`)

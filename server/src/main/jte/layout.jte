@@ -1,0 +1,52 @@
+@import gg.jte.Content
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param String title
+@param Content content
+<!DOCTYPE html>
+<html lang="en">
+<head>
+  <meta charset="utf-8">
+  <meta name="viewport" content="width=device-width, initial-scale=1">
+  <meta name="htmx-config" content='{"allowEval":false,"allowScriptTags":false,"includeIndicatorStyles":false,"historyCacheSize":0,"refreshOnHistoryMiss":true,"attributesToSettle":[],"responseHandling":[{"code":"204","swap":false},{"code":"[23]..","swap":true},{"code":"[45]..","swap":true,"error":true}]}'>
+  <title>${title} · Castellan</title>
+  <link rel="icon" href="${page.asset("logo.svg")}">
+  <link rel="stylesheet" href="${page.asset("console.css")}">
+  <script src="${page.asset("theme.js")}"></script>
+  <script src="${page.asset("htmx.min.js")}" defer></script>
+  <script src="${page.asset("console.js")}" defer></script>
+</head>
+<body>
+<a class="skip-link" href="#main">Skip to content</a>
+<header class="sidebar">
+  <a class="brand" href="/"><img src="${page.asset("logo.svg")}" alt="" width="26" height="26">Castellan</a>
+  @if(page.isAuthenticated())
+    <nav aria-label="Sections">
+      @template.components.navLink(page = page, section = "", label = "Overview")
+      @if(page.hasKafka())
+        @template.components.navLink(page = page, section = "topics", label = "Topics")
+      @endif
+    </nav>
+  @endif
+  <div class="sidebar-footer">
+    @if(page.isReadOnly())<span class="badge">Read-only</span>@endif
+    @if(page.user() != null)
+      <form method="post" action="/logout">
+        <input type="hidden" name="_csrf" value="${page.csrfToken()}">
+        <span class="user" title="${page.user()}">${page.user()}</span>
+        <button class="link">Log out</button>
+      </form>
+    @endif
+    <button class="link" id="theme-toggle" type="button">Switch theme</button>
+    @if(page.isAuthenticated())<a href="/api/v1/openapi.json">API</a>@endif
+    <span class="version">${page.version()}</span>
+  </div>
+</header>
+<main id="main" tabindex="-1">
+  <div id="connection-status" class="alert error" role="status" hidden></div>
+  @if(page.notice() != null)<div class="alert success" role="status">${page.notice()}</div>@endif
+  ${content}
+</main>
+<div id="dialog"></div>
+</body>
+</html>

@@ -1,0 +1,26 @@
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param String next
+@param Boolean acceptsPasswords
+@param Boolean acceptsTokens
+@template.layout(page = page, title = "Log in", content = @`
+  <section class="card padded login">
+    <h1>Log in</h1>
+    <p class="muted">Use your Kafka credentials. You can see and do what your ACLs allow.</p>
+    @if(acceptsPasswords)
+      @template.components.actionForm(page = page, action = "/login", allowedIfReadOnly = true, content = @`
+        <input type="hidden" name="next" value="${next}">
+        <label>User name <input name="user" autocomplete="username" autocapitalize="off" required autofocus></label>
+        <label>Password <input name="secret" type="password" autocomplete="current-password" required></label>
+        <button class="primary">Log in</button>
+      `)
+    @endif
+    @if(acceptsTokens)
+      @template.components.actionForm(page = page, action = "/login", allowedIfReadOnly = true, content = @`
+        <input type="hidden" name="next" value="${next}">
+        <label>OAuth access token <input name="secret" type="password" autocomplete="off" required></label>
+        <button class="${acceptsPasswords ? null : "primary"}">Log in with a token</button>
+      `)
+    @endif
+  </section>
+`)

@@ -1,0 +1,54 @@
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.topics.TopicDetails
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param TopicDetails model
+@template.topics.topicPage(page = page, topic = model.name(), content = @`
+  @template.components.live(page = page, content = @`
+    @template.components.warnings(model.warnings())
+    <dl class="stats">
+      <div><dt>Replication</dt><dd>@template.components.partitionHealth(model.health())</dd></div>
+      @template.components.stat(label = "Partitions", value = number(model.partitions().total()))
+      @template.components.stat(label = "Records", value = number(model.records()))
+      @template.components.stat(label = "Size of one replica", value = bytes(model.sizeBytes()))
+    </dl>
+    <section class="card">
+      <div class="table-scroll" tabindex="0">
+        <table>
+          <thead>
+          <tr>
+            <th scope="col">Partition</th><th scope="col">State</th><th scope="col">Leader</th><th scope="col">Replicas</th><th scope="col">In-sync replicas</th>
+            <th scope="col" class="numeric">Start offset</th><th scope="col" class="numeric">End offset</th><th scope="col" class="numeric">Size</th>
+          </tr>
+          </thead>
+          <tbody>
+          @for(var partition : model.partitions().items())
+            <tr>
+              <th scope="row">${partition.partition()}</th>
+              <td>@template.components.partitionHealth(partition.health())</td>
+              <td>${partition.leader() == null ? "none" : partition.leader().toString()}</td>
+              <td>${list(partition.replicas())}</td>
+              <td>${list(partition.isr())}</td>
+              <td class="numeric">${number(partition.startOffset())}</td>
+              <td class="numeric">${number(partition.endOffset())}</td>
+              <td class="numeric">${bytes(partition.sizeBytes())}</td>
+            </tr>
+          @endfor
+          </tbody>
+        </table>
+      </div>
+      @template.components.pager(page = page, list = model.partitions())
+    </section>
+  `)
+  @if(!page.isReadOnly())
+    <section class="card padded">
+      <h2>Add partitions</h2>
+      @template.components.actionForm(page = page, action = Urls.path("topics", model.name(), "partitions"), cssClass = "form inline", content = @`
+        <label>New total <input name="count" type="number" min="${model.partitions().total() + 1}" value="${model.partitions().total() + 1}" required></label>
+        <button>Add partitions</button>
+      `)
+    </section>
+  @endif
+  @if(model.id() != null)<p class="muted">Topic id <span class="mono">${model.id()}</span></p>@endif
+`)

@@ -1,0 +1,106 @@
+// Behavior that all pages share: dialogs, live refresh, row filters and the search shortcut.
+"use strict";
+
+(() => {
+  /**
+   * @typedef {object} HtmxDetail
+   * @property {Element} elt the element that made the request
+   * @property {XMLHttpRequest} xhr
+   * @property {boolean} shouldSwap
+   */
+
+  /**
+   * @param {string} name
+   * @param {(detail: HtmxDetail, event: Event) => void} listener
+   */
+  function onHtmx(name, listener) {
+    document.addEventListener(`htmx:${name}`, (event) =>
+      listener(/** @type {CustomEvent<HtmxDetail>} */ (event).detail, event),
+    );
+  }
+
+  /** @param {string} problem empty if the last request succeeded */
+  function showConnectionStatus(problem) {
+    const status = document.getElementById("connection-status");
+    if (status) {
+      status.textContent = problem;
+      status.hidden = problem === "";
+    }
+  }
+
+  /**
+   * Replacing content would take away the user's focus, selection or open details.
+   * @param {Element} region
+   */
+  function isInUse(region) {
+    const selection = getSelection();
+    return (
+      region.querySelector(":focus-visible, input:focus, details[open]") !== null ||
+      document.querySelector("dialog[open]") !== null ||
+      (selection !== null && !selection.isCollapsed && region.contains(selection.anchorNode))
+    );
+  }
+
+  onHtmx("beforeRequest", ({ elt }, event) => {
+    if (elt.hasAttribute("data-live") && (document.hidden || isInUse(elt))) {
+      event.preventDefault();
+    }
+  });
+
+  onHtmx("beforeSwap", (detail, event) => {
+    const { status, responseText } = detail.xhr;
+    const isRefresh = event.target instanceof Element && event.target.hasAttribute("data-live");
+    if (isRefresh && status >= 400) {
+      // Keep the last content, and say that it is stale.
+      detail.shouldSwap = false;
+      const reason = new DOMParser().parseFromString(responseText, "text/html").body.textContent;
+      showConnectionStatus(`This page is out of date. ${reason}`);
+    } else {
+      showConnectionStatus("");
+    }
+  });
+
+  onHtmx("sendError", () =>
+    showConnectionStatus("The console does not respond, so this page may be out of date."),
+  );
+
+  onHtmx("afterSwap", () => {
+    const dialog = document.querySelector("#dialog dialog[open]:not(:modal)");
+    if (dialog instanceof HTMLDialogElement) {
+      dialog.removeAttribute("open");
+      dialog.showModal();
+    }
+  });
+
+  document.addEventListener("click", ({ target }) => {
+    if (target instanceof Element && target.hasAttribute("data-close-dialog")) {
+      target.closest("dialog")?.close();
+    }
+  });
+
+  document.addEventListener("change", ({ target }) => {
+    const isField = target instanceof HTMLInputElement || target instanceof HTMLSelectElement;
+    if (isField && target.hasAttribute("data-submit-on-change")) {
+      target.form?.requestSubmit();
+    }
+  });
+
+  document.addEventListener("input", ({ target }) => {
+    if (target instanceof HTMLInputElement && target.dataset.filterRows) {
+      const text = target.value.trim().toLowerCase();
+      for (const row of document.querySelectorAll(`${target.dataset.filterRows} [data-filter-text]`)) {
+        const matches = row.getAttribute("data-filter-text")?.toLowerCase().includes(text);
+        row.toggleAttribute("hidden", !matches);
+      }
+    }
+  });
+
+  document.addEventListener("keydown", (event) => {
+    const search = document.querySelector("input[type=search]");
+    const isTyping = document.activeElement?.matches("input, textarea, select");
+    if (event.key === "/" && !isTyping && search instanceof HTMLInputElement) {
+      event.preventDefault();
+      search.focus();
+    }
+  });
+})();
