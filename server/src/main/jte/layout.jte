@@ -25,6 +25,12 @@
       @template.components.navLink(page = page, section = "", label = "Overview")
       @if(page.hasKafka())
         @template.components.navLink(page = page, section = "topics", label = "Topics")
+        @template.components.navLink(page = page, section = "groups", label = "Groups")
+        @template.components.navLink(page = page, section = "brokers", label = "Brokers")
+        @template.components.navLink(page = page, section = "access", label = "Access control")
+      @endif
+      @if(page.hasZooKeeper())
+        @template.components.navLink(page = page, section = "zookeeper", label = "ZooKeeper")
       @endif
     </nav>
   @endif

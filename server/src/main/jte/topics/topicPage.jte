@@ -14,6 +14,9 @@
   </header>
   <nav class="tabs" aria-label="Topic">
     @template.components.tab(page = page, href = Urls.path("topics", topic), label = "Partitions")
+    @template.components.tab(page = page, href = Urls.path("topics", topic, "messages"), label = "Messages")
+    @template.components.tab(page = page, href = Urls.path("topics", topic, "groups"), label = "Groups")
+    @template.components.tab(page = page, href = Urls.path("topics", topic, "history"), label = "History")
     @template.components.tab(page = page, href = Urls.path("topics", topic, "configs"), label = "Config")
   </nav>
   ${content}

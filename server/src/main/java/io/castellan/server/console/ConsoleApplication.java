@@ -1,10 +1,16 @@
 package io.castellan.server.console;
 
+import io.castellan.server.console.access.AccessControlRoutes;
+import io.castellan.server.console.brokers.BrokerRoutes;
 import io.castellan.server.console.client.ClusterAccess;
+import io.castellan.server.console.groups.GroupRoutes;
+import io.castellan.server.console.messages.MessageRoutes;
+import io.castellan.server.console.overview.OverviewRoutes;
 import io.castellan.server.console.topics.TopicRoutes;
 import io.castellan.server.console.web.ConsoleAuthenticator;
 import io.castellan.server.console.web.ConsoleDispatcher;
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.console.zookeeper.ZooKeeperRoutes;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import java.io.IOException;
@@ -36,6 +42,12 @@ final class ConsoleApplication implements AutoCloseable {
   private RouteTable routes() {
     RouteTable routes = new RouteTable();
     TopicRoutes.addTo(routes);
+    OverviewRoutes.addTo(routes, cluster);
+    MessageRoutes.addTo(routes, cluster);
+    GroupRoutes.addTo(routes, cluster);
+    BrokerRoutes.addTo(routes, cluster);
+    ZooKeeperRoutes.addTo(routes, cluster);
+    AccessControlRoutes.addTo(routes, cluster);
     return routes;
   }
 

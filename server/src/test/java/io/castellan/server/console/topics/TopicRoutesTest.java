@@ -27,12 +27,13 @@ import org.junit.jupiter.api.io.TempDir;
 class TopicRoutesTest {
   private static NodeWithConsole node;
   private static Admin admin;
-  private final ConsoleHttpClient console = node.client();
+  private static ConsoleHttpClient console;
 
   @BeforeAll
   static void startNode(@TempDir Path directory) throws Exception {
     node = NodeWithConsole.open(directory, Map.of());
     admin = node.admin();
+    console = node.client();
   }
 
   @AfterAll
@@ -177,15 +178,17 @@ class TopicRoutesTest {
   private static int partitionCount(String topic) throws Exception {
     return admin
         .describeTopics(List.of(topic))
-        .topicNameValues()
-        .get(topic)
+        .allTopicNames()
         .get()
+        .values()
+        .iterator()
+        .next()
         .partitions()
         .size();
   }
 
   private static ConfigEntry config(String topic, String key) throws Exception {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-    return admin.describeConfigs(List.of(resource)).values().get(resource).get().get(key);
+    return admin.describeConfigs(List.of(resource)).all().get().values().iterator().next().get(key);
   }
 }
