@@ -14,6 +14,7 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,6 +102,17 @@ public final class EmbeddedServer {
    * task starts a new one.
    */
   private static void endGlobalExecutorThread() {
-    GlobalEventExecutor.INSTANCE.execute(() -> Thread.currentThread().interrupt());
+    GlobalEventExecutor executor = GlobalEventExecutor.INSTANCE;
+    try {
+      // A task that arrives just after the interrupt keeps the thread alive, so try repeatedly.
+      for (int attempt = 0; attempt < 100; attempt++) {
+        executor.execute(() -> Thread.currentThread().interrupt());
+        if (executor.awaitInactivity(10, TimeUnit.MILLISECONDS)) {
+          return;
+        }
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 }
