@@ -97,6 +97,11 @@ final class BrokerSaslVariables {
         Credentials.read(variables, name, "KAFKA_CONTROLLER_PASSWORD", "controller_user");
     config.setDefault(CONTROLLER_MECHANISM, PLAIN);
     String mechanism = config.get(CONTROLLER_MECHANISM);
+    if (login != null && !mechanism.equals(PLAIN)) {
+      throw new ConfigException(
+          "%s is %s, but %s can define only a PLAIN user, because the controllers must log in before they can store credentials. Use PLAIN"
+              .formatted(config.source(CONTROLLER_MECHANISM), mechanism, name));
+    }
     config.setDefault(Listeners.keyPrefix(listener) + MECHANISMS, mechanism);
     if (login != null) {
       addJaas(listener, mechanism, login, Map.of(login.user(), login.password()), name);

@@ -39,7 +39,7 @@ final class EnsembleVariables {
 
   private static void addServerLines(String variable, String text, SourcedProperties config) {
     Set<String> keys = new HashSet<>();
-    for (String line : Variables.split(text, "[,\\s]+")) {
+    for (String line : Variables.split(text, "[,\\s]+|;(?=server\\.\\d+=)")) {
       if (!SERVER_LINE.matcher(line).matches()) {
         throw new ConfigException(
             variable

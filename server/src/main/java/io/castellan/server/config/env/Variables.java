@@ -242,7 +242,9 @@ final class Variables {
   List<String> finish() {
     List<String> unknown = unread("").stream().filter(this::isSet).toList();
     for (String name : unknown) {
+      boolean switchedOff = name.matches(".*_ENABLED?") && get(name, "").matches("(?i)false|no");
       if (SECURITY_NAME.matcher(name).find()
+          && !switchedOff
           && !SECURITY_NAME_WITHOUT_EFFECT.matcher(name).matches()) {
         throw new ConfigException(
             name

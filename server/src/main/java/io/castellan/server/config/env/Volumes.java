@@ -182,7 +182,7 @@ final class Volumes {
   }
 
   /**
-   * Returns the official image's transaction log directory if it belongs to this data directory.
+   * Returns the transaction log directory that an image pairs with this data directory.
    */
   Path dataLogDirOf(Path dataDir) {
     List<ZooKeeperDirs> pairs = new ArrayList<>();

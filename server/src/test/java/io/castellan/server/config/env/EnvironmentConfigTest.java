@@ -135,6 +135,12 @@ class EnvironmentConfigTest {
   }
 
   @Test
+  void unknownSecurityFeatureMayBeSwitchedOffButNotOn() {
+    assertEquals(1, container.read("KAFKA_ZOOKEEPER_SASL_ENABLED=false").warnings().size());
+    assertTrue(container.error("KAFKA_ZOOKEEPER_SASL_ENABLED=true").contains("security setting"));
+  }
+
+  @Test
   void unknownVariableIsNamedInWarning() {
     assertEquals(
         List.of("KAFKA_NUM_PARTITION: ignored, because Castellan has no such setting"),
