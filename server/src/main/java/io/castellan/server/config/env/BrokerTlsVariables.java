@@ -83,8 +83,10 @@ final class BrokerTlsVariables {
 
   private void addBitnamiListeners(Listeners listeners) {
     String clientAuth = variables.firstSet("KAFKA_TLS_CLIENT_AUTH", "KAFKA_CFG_TLS_CLIENT_AUTH");
-    config.derive(
-        "ssl.client.auth", variables.choice(clientAuth, "required", CLIENT_AUTH), clientAuth);
+    if (variables.isSet(clientAuth)) {
+      config.derive("ssl.client.auth", variables.choice(clientAuth, "", CLIENT_AUTH), clientAuth);
+    }
+    config.setDefault("ssl.client.auth", "required");
     for (String listener : listeners.withTls()) {
       String name = "KAFKA_TLS_" + listener + "_CLIENT_AUTH";
       if (variables.isSet(name)) {

@@ -163,6 +163,14 @@ final class BrokerVariables {
       throw new ConfigException(
           flag + " is off, but " + config.source("process.roles") + " is set. Remove one of them");
     }
+    String initial = variables.get("KAFKA_INITIAL_CONTROLLERS");
+    if (initial != null) {
+      // Each entry ends in a directory id, which a static quorum does not use.
+      config.derive(
+          "controller.quorum.voters",
+          initial.replaceAll(":[\\w-]{22}(?=\\s*(,|$))", ""),
+          "KAFKA_INITIAL_CONTROLLERS");
+    }
     Listeners listeners = Listeners.of(config);
     if (bitnami
         && allowed

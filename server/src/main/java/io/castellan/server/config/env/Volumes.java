@@ -181,9 +181,7 @@ final class Volumes {
     }
   }
 
-  /**
-   * Returns the transaction log directory that an image pairs with this data directory.
-   */
+  /** Returns the transaction log directory that an image pairs with this data directory. */
   Path dataLogDirOf(Path dataDir) {
     List<ZooKeeperDirs> pairs = new ArrayList<>();
     addPair(pairs, "/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "/var/lib/zookeeper");

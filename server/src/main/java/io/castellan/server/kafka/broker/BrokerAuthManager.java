@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.AuthorizerZkConfig;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.DelegationTokenSettings;
+import io.castellan.server.config.InitialScramUsers;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.membership.AuthorizerZkSession;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
@@ -75,6 +76,10 @@ final class BrokerAuthManager {
         acls = loadFromSeparateEnsemble(separate, runtime);
       }
       authorizer.setAclSource(acls::snapshot);
+    }
+    String initialUsers = config.settings().originals().get(InitialScramUsers.KEY);
+    if (initialUsers != null) {
+      InitialScramCredentials.store(initialUsers, zkStores.entityAdmin());
     }
     await(zkStores.loadUserConfigs());
     await(

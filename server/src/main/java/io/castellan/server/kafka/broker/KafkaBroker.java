@@ -4,6 +4,7 @@ import static io.castellan.server.kafka.broker.BlockingCalls.await;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.InitialTopic;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.handler.BrokerTopicStats;
@@ -227,6 +228,11 @@ public final class KafkaBroker implements AutoCloseable {
             ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
     metadataCache.addImageListener(monitoring::onImage);
     join(lifecycle, replicas, controllerRequests, network, directories);
+
+    String initialTopics = config.settings().originals().get(InitialTopic.KEY);
+    if (initialTopics != null) {
+      new InitialTopicCreator(config, lifecycle).createAll(initialTopics);
+    }
 
     // Start monitoring, and only then begin to serve clients.
     metrics = monitoring.start(network, lifecycle, storage, coordinators);

@@ -130,6 +130,17 @@ class BrokerVariablesTest {
   }
 
   @Test
+  void bitnamiInitialControllersBecomeVoters() {
+    assertHas(
+        "controller.quorum.voters=0@a:9093,1@b:9093",
+        container.broker(
+            """
+            KAFKA_CFG_PROCESS_ROLES=controller
+            KAFKA_INITIAL_CONTROLLERS=0@a:9093:bcdefghijklmnopqrstuvw,1@b:9093:cdefghijklmnopqrstuv-_
+            """));
+  }
+
+  @Test
   void bitnamiPasswordsCannotAddJaasOptions() throws IOException {
     String password = "x\" user_evil=\"y\\";
     Path secret = container.write("/run/secrets/broker", password + "\n");

@@ -1,0 +1,105 @@
+package io.castellan.server.kafka.broker;
+
+import static io.castellan.server.kafka.broker.BlockingCalls.await;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.InitialTopic;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.ValidatedNewTopic;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates the topics in {@code castellan.initial.topics} that do not exist yet. */
+final class InitialTopicCreator {
+  private static final Logger log = LoggerFactory.getLogger(InitialTopicCreator.class);
+
+  /** How long startup waits for a new topic to appear in this broker's metadata. */
+  private static final long METADATA_TIMEOUT_MS = 10_000;
+
+  private final BrokerConfig config;
+  private final BrokerLifecycle lifecycle;
+
+  InitialTopicCreator(BrokerConfig config, BrokerLifecycle lifecycle) {
+    this.config = config;
+    this.lifecycle = lifecycle;
+  }
+
+  /**
+   * Returns once the topics for which there are enough brokers exist, so that no client can
+   * auto-create them with the default partition count. The others are created when brokers join.
+   */
+  void createAll(String topics) throws Exception {
+    MetadataCache metadata = lifecycle.metadataCache();
+    List<CompletableFuture<Void>> awaited = new ArrayList<>();
+    for (InitialTopic topic : InitialTopic.parseAll(InitialTopic.KEY, topics)) {
+      CompletableFuture<Void> done = new CompletableFuture<>();
+      if (isDecidable(topic, metadata.image())) {
+        awaited.add(done);
+      } else {
+        log.info(
+            "Waiting for more brokers before creating topic={} replicationFactor={}",
+            topic.name(),
+            topic.replicationFactor());
+      }
+      metadata.awaitImage(
+          image -> isDecidable(topic, image),
+          MetadataCache.NO_TIMEOUT_MS,
+          image -> create(topic, image, () -> done.complete(null)),
+          () -> {});
+    }
+    await(CompletableFuture.allOf(awaited.toArray(new CompletableFuture<?>[0])));
+  }
+
+  private static boolean isDecidable(InitialTopic topic, ClusterImage image) {
+    return image.topic(topic.name()) != null || image.brokers().size() >= topic.replicationFactor();
+  }
+
+  private void create(InitialTopic topic, ClusterImage image, Runnable done) {
+    String name = topic.name();
+    ValidatedNewTopic validated;
+    try {
+      ValidatedNewTopic.Spec spec =
+          new ValidatedNewTopic.Spec(
+              name,
+              topic.partitions(),
+              topic.replicationFactor(),
+              Map.of(),
+              new HashMap<>(topic.config()));
+      validated = ValidatedNewTopic.validate(spec, image, config);
+    } catch (InvalidAdminRequestException e) {
+      if (e.error().code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
+        log.error("Failed to create an initial topic topic={} reason={}", name, e.getMessage());
+      }
+      done.run();
+      return;
+    }
+    lifecycle
+        .zkStores()
+        .topicAdmin()
+        .createTopic(
+            name, validated.replicas(), validated.config(), error -> onCreated(name, error, done));
+  }
+
+  private void onCreated(String name, ErrorCode error, Runnable done) {
+    if (error == ErrorCode.NONE) {
+      log.info("Created an initial topic topic={}", name);
+    } else if (error != ErrorCode.TOPIC_ALREADY_EXISTS) {
+      log.error("Failed to create an initial topic topic={} reason={}", name, error);
+      done.run();
+      return;
+    }
+    lifecycle
+        .metadataCache()
+        .awaitImage(
+            image -> image.topic(name) != null, METADATA_TIMEOUT_MS, image -> done.run(), done);
+  }
+}
