@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running Castellan server, and the only class that depends on both the ZooKeeper and the Kafka
- * side. Starts the components in order and closes them in reverse order.
+ * One running Castellan server, with a ZooKeeper side, a Kafka side or both. Starts the components
+ * in order and closes them in reverse order.
  *
  * <p>A fatal failure, such as a failed disk or a broken invariant, stops the node and completes
  * {@link #failure}. The JVM keeps running.
