@@ -1,0 +1,191 @@
+package io.castellan.server.console.client;
+
+import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
+import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.server.console.common.ConsoleException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Fetches the committed offsets of many groups, in batches and from their coordinators in parallel.
+ * The brokers omit the topics that the user may not describe.
+ */
+public final class CommittedOffsets {
+  /** Bounds the size of a response, and how long one request occupies a coordinator. */
+  private static final int GROUPS_PER_REQUEST = 50;
+
+  /** The status with which a call fails if the broker supports none of its versions. */
+  private static final int UNSUPPORTED = 501;
+
+  private CommittedOffsets() {}
+
+  /**
+   * A group's position in one partition.
+   *
+   * @param offset the committed offset, or the start offset of a share group
+   * @param reportedLag the lag that the broker reports for a share group, or -1
+   */
+  public record Position(long offset, long reportedLag) {
+    /** Returns the number of records that the group has yet to consume. */
+    public long lag(long endOffset) {
+      return reportedLag >= 0 ? reportedLag : Math.max(0, endOffset - offset);
+    }
+  }
+
+  private record GroupResult(String groupId, short errorCode, Map<PartitionId, Position> offsets) {}
+
+  private record Batch(
+      int coordinatorId, List<String> groupIds, CompletableFuture<List<GroupResult>> results) {}
+
+  /**
+   * Returns the positions of each group by group id, without the groups that failed.
+   *
+   * @param onFailure receives each distinct failure once
+   */
+  public static Map<String, Map<PartitionId, Position>> fetch(
+      KafkaClusterClient kafka, Collection<CoordinatedGroup> groups, Consumer<String> onFailure) {
+    Map<String, Map<PartitionId, Position>> offsets = new HashMap<>();
+    forEach(kafka, groups, offsets::put, onFailure);
+    return offsets;
+  }
+
+  /** Like {@link #fetch}, but holds only one batch per coordinator in memory at a time. */
+  public static void forEach(
+      KafkaClusterClient kafka,
+      Collection<CoordinatedGroup> groups,
+      BiConsumer<String, Map<PartitionId, Position>> onGroup,
+      Consumer<String> onFailure) {
+    Set<Short> reportedErrors = new HashSet<>();
+    Consumer<GroupResult> onResult =
+        result -> {
+          if (result.errorCode() == 0) {
+            onGroup.accept(result.groupId(), result.offsets());
+          } else if (reportedErrors.add(result.errorCode())) {
+            onFailure.accept(
+                KafkaErrors.describe(
+                    result.errorCode(), null, "fetch the offsets of group " + result.groupId()));
+          }
+        };
+    for (boolean share : new boolean[] {false, true}) {
+      Map<Integer, List<String>> remaining = new TreeMap<>();
+      for (CoordinatedGroup group : groups) {
+        if (group.isShareGroup() == share) {
+          remaining.computeIfAbsent(group.coordinatorId(), id -> new ArrayList<>()).add(group.id());
+        }
+      }
+      while (!remaining.isEmpty()) {
+        for (Batch batch : sendNextBatches(kafka, remaining, share)) {
+          try {
+            await(kafka, batch, share).forEach(onResult);
+          } catch (ConsoleException e) {
+            remaining.remove(batch.coordinatorId());
+            onFailure.accept(e.getMessage());
+          }
+        }
+      }
+    }
+  }
+
+  /** Sends one request to each coordinator, and removes its groups from {@code remaining}. */
+  private static List<Batch> sendNextBatches(
+      KafkaClusterClient kafka, Map<Integer, List<String>> remaining, boolean share) {
+    List<Batch> batches = new ArrayList<>();
+    remaining.forEach(
+        (coordinatorId, groupIds) -> {
+          List<String> next = groupIds.subList(0, Math.min(groupIds.size(), GROUPS_PER_REQUEST));
+          List<String> ids = List.copyOf(next);
+          next.clear();
+          KafkaCall<?, List<GroupResult>> call = share ? shareGroupsCall(ids) : batchedCall(ids);
+          batches.add(new Batch(coordinatorId, ids, kafka.sendAsync(coordinatorId, call)));
+        });
+    remaining.values().removeIf(List::isEmpty);
+    return batches;
+  }
+
+  /** Falls back to one request per group for a broker before Kafka 3.0 (KIP-709). */
+  private static List<GroupResult> await(KafkaClusterClient kafka, Batch batch, boolean share) {
+    try {
+      return KafkaClusterClient.await(batch.results());
+    } catch (ConsoleException e) {
+      if (share || e.status() != UNSUPPORTED) {
+        throw e;
+      }
+    }
+    List<CompletableFuture<GroupResult>> pending = new ArrayList<>();
+    for (String groupId : batch.groupIds()) {
+      pending.add(kafka.sendAsync(batch.coordinatorId(), singleGroupCall(groupId)));
+    }
+    return pending.stream().map(KafkaClusterClient::await).toList();
+  }
+
+  /** Stops at version 9, because later versions identify topics by id only. */
+  private static KafkaCall<?, List<GroupResult>> batchedCall(List<String> groupIds) {
+    List<OffsetFetch.Request.Group> groups =
+        groupIds.stream().map(id -> new OffsetFetch.Request.Group(id, null, -1, null)).toList();
+    return KafkaCall.of(
+            new OffsetFetch.Request("", List.of(), groups, false), OffsetFetch.Response.class)
+        .versions(8, 9)
+        .map(response -> response.groups().stream().map(CommittedOffsets::toResult).toList());
+  }
+
+  private static KafkaCall<?, GroupResult> singleGroupCall(String groupId) {
+    return KafkaCall.of(
+            new OffsetFetch.Request(groupId, null, List.of(), false), OffsetFetch.Response.class)
+        .versions(2, 7)
+        .map(
+            response -> {
+              Map<PartitionId, Position> offsets = new HashMap<>();
+              for (OffsetFetch.Response.Topic topic : response.topics()) {
+                for (OffsetFetch.Response.Partition p : topic.partitions()) {
+                  add(offsets, topic.name(), p.partitionIndex(), p.committedOffset(), -1);
+                }
+              }
+              return new GroupResult(groupId, response.errorCode(), offsets);
+            });
+  }
+
+  private static KafkaCall<?, List<GroupResult>> shareGroupsCall(List<String> groupIds) {
+    List<DescribeShareGroupOffsets.Request.Group> groups =
+        groupIds.stream().map(id -> new DescribeShareGroupOffsets.Request.Group(id, null)).toList();
+    return KafkaCall.of(
+            new DescribeShareGroupOffsets.Request(groups), DescribeShareGroupOffsets.Response.class)
+        .map(response -> response.groups().stream().map(CommittedOffsets::toResult).toList());
+  }
+
+  private static GroupResult toResult(OffsetFetch.Response.Group group) {
+    Map<PartitionId, Position> offsets = new HashMap<>();
+    for (OffsetFetch.Response.Topics topic : group.topics()) {
+      for (OffsetFetch.Response.Partitions p : topic.partitions()) {
+        add(offsets, topic.name(), p.partitionIndex(), p.committedOffset(), -1);
+      }
+    }
+    return new GroupResult(group.groupId(), group.errorCode(), offsets);
+  }
+
+  private static GroupResult toResult(DescribeShareGroupOffsets.Response.Group group) {
+    Map<PartitionId, Position> offsets = new HashMap<>();
+    for (DescribeShareGroupOffsets.Response.Topic topic : group.topics()) {
+      for (DescribeShareGroupOffsets.Response.Partition p : topic.partitions()) {
+        add(offsets, topic.topicName(), p.partitionIndex(), p.startOffset(), p.lag());
+      }
+    }
+    return new GroupResult(group.groupId(), group.errorCode(), offsets);
+  }
+
+  /** Skips a partition that has no offset or an error, both of which come with offset -1. */
+  private static void add(
+      Map<PartitionId, Position> offsets, String topic, int partition, long offset, long lag) {
+    if (offset >= 0) {
+      offsets.put(new PartitionId(topic, partition), new Position(offset, lag));
+    }
+  }
+}

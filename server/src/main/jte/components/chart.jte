@@ -1,0 +1,14 @@
+<%-- One history chart inside components.chartPanel: @template.components.chart(title = "Lag", metric = "lag", group = id) --%>
+@import io.castellan.server.console.common.Urls
+@param String title
+@param String metric
+@param String topic = null
+@param String group = null
+@param Integer broker = null
+!{String source = Urls.withParameter(Urls.withParameter(Urls.withParameter(Urls.path("api", "v1", "history", metric), "topic", topic), "group", group), "broker", broker);}
+<figure class="card chart" data-chart-source="${source}">
+  <figcaption><h3>${title}</h3><span class="chart-latest"></span></figcaption>
+  <div class="chart-plot" aria-hidden="true" hidden></div>
+  <p class="chart-message">Loading…</p>
+  <p class="chart-summary visually-hidden"></p>
+</figure>
