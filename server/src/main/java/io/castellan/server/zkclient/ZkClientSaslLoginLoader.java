@@ -59,6 +59,11 @@ public final class ZkClientSaslLoginLoader {
               + section
               + " cannot be used to log in to ZooKeeper. Set its username and password options");
     }
+    return digestMd5(user, password);
+  }
+
+  /** Returns a DIGEST-MD5 login to ZooKeeper with the given credentials. */
+  public static SaslClientLogin digestMd5(String user, String password) {
     return new PasswordSaslClientLogin("DIGEST-MD5", PROTOCOL, SERVER_NAME, user, password);
   }
 

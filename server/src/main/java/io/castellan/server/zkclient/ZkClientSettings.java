@@ -114,6 +114,20 @@ public record ZkClientSettings(
         login);
   }
 
+  /** Returns a copy of this config with a different limit on the size of a response. */
+  public ZkClientSettings withMaxReceivedBytes(int bytes) {
+    return new ZkClientSettings(
+        chroot,
+        sessionTimeoutMs,
+        identities,
+        maxInFlight,
+        maxOutstanding,
+        maxSentBytes,
+        bytes,
+        abandoned,
+        login);
+  }
+
   /** Returns a copy with the given SASL login. */
   public ZkClientSettings withLogin(@Nullable SaslClientLogin newLogin) {
     return new ZkClientSettings(

@@ -128,7 +128,7 @@ public final class ConsoleDispatcher {
       QueryRoute<I, O> route,
       Map<String, List<String>> fields) {
     I input = ParameterBinder.bind(route.inputType(), fields, "");
-    O model = route.handler().handle(session, input);
+    O model = session.handle(request, route.handler(), input);
     if (model instanceof Download file) {
       return ConsoleResponse.download(file);
     }
@@ -182,7 +182,7 @@ public final class ConsoleDispatcher {
     String user = Objects.requireNonNullElse(session.user(), "(anonymous)");
     String client = request.http().remoteAddress();
     try {
-      String message = route.handler().handle(session, input);
+      String message = session.handle(request, route.handler(), input);
       log.info(
           "Console action succeeded user={} client={} action=[{}]",
           user,

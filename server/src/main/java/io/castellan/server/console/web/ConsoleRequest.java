@@ -50,6 +50,17 @@ final class ConsoleRequest {
     return http.header("HX-Request") != null;
   }
 
+  /**
+   * Returns the client's IP address, or null if a proxy has forwarded the request. The address in a
+   * proxy's header is not used, because a client can forge it.
+   */
+  @Nullable String clientAddress() {
+    boolean forwarded =
+        List.of("Forwarded", "X-Forwarded-For", "X-Real-IP", "Via").stream()
+            .anyMatch(name -> http.header(name) != null);
+    return forwarded ? null : http.remoteAddress();
+  }
+
   boolean isRead() {
     return http.method().equals("GET") || http.method().equals("HEAD");
   }

@@ -1,23 +1,41 @@
 package io.castellan.server.console.web;
 
+import io.castellan.server.console.client.ClusterAccess;
 import io.castellan.server.console.client.ClusterPermissions;
+import io.castellan.server.console.client.EnsembleStatus;
 import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.client.ZooKeeperCredentials;
+import io.castellan.server.console.client.ZooKeeperSession;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The identity and the connections of one console user. Thread-safe. */
+/**
+ * The identity and the connections of one console user. Thread-safe.
+ *
+ * <p>A route's handler receives a view of the session that also knows the current request. Views
+ * are not equal to each other, so state that outlives a request belongs in an {@link #attachment}.
+ */
 public final class ConsoleSession {
   private final @Nullable String user;
   private final @Nullable KafkaClusterClient kafka;
   private final boolean restricted;
   private final String csrfToken;
-  private final Map<Class<?>, AutoCloseable> attachments = new HashMap<>();
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
-  private boolean closed;
+  private final Attachments attachments;
+  private final @Nullable ConsoleRequest request;
+  private final ReverseOrderResourceCloser requestResources = new ReverseOrderResourceCloser();
+
+  /** The state that all views of a session share. */
+  private static final class Attachments {
+    private final Map<Class<?>, AutoCloseable> byType = new HashMap<>();
+    private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+    private boolean closed;
+  }
 
   /**
    * Creates a session.
@@ -34,8 +52,29 @@ public final class ConsoleSession {
     this.kafka = kafka;
     this.restricted = restricted;
     this.csrfToken = csrfToken;
+    this.attachments = new Attachments();
+    this.request = null;
     if (user != null && kafka != null) {
-      resources.add(kafka);
+      attachments.resources.add(kafka);
+    }
+  }
+
+  private ConsoleSession(ConsoleSession session, ConsoleRequest request) {
+    this.user = session.user;
+    this.kafka = session.kafka;
+    this.restricted = session.restricted;
+    this.csrfToken = session.csrfToken;
+    this.attachments = session.attachments;
+    this.request = request;
+  }
+
+  /** Runs a route's handler with a view of this session for one request. */
+  <I, O> O handle(ConsoleRequest current, RouteHandler<I, O> handler, I input) {
+    ConsoleSession view = new ConsoleSession(this, current);
+    try {
+      return handler.handle(view, input);
+    } finally {
+      view.requestResources.close();
     }
   }
 
@@ -68,19 +107,68 @@ public final class ConsoleSession {
    * session. Visitors without a login share one session until they run a {@link
    * ActionRoute#sessionOnly} action, which gives them their own.
    */
-  public synchronized <T extends AutoCloseable> T attachment(Class<T> type, Supplier<T> create) {
-    if (closed) {
-      throw ConsoleException.unauthenticated("The session has ended. Reload the page.");
+  public <T extends AutoCloseable> T attachment(Class<T> type, Supplier<T> create) {
+    synchronized (attachments) {
+      if (attachments.closed) {
+        throw ConsoleException.unauthenticated("The session has ended. Reload the page.");
+      }
+      return type.cast(
+          attachments.byType.computeIfAbsent(type, key -> attachments.resources.add(create.get())));
     }
-    return type.cast(attachments.computeIfAbsent(type, key -> resources.add(create.get())));
+  }
+
+  /** Returns whether the console has a ZooKeeper that {@link #zooKeeper} lets this user access. */
+  public boolean mayUseZooKeeper(ClusterAccess cluster) {
+    return cluster.config().zooKeeper() != null && (!hasKafka() || clusterPermissions().alter());
+  }
+
+  /**
+   * Returns a ZooKeeper client for the current request, with the ZooKeeper credentials that this
+   * user has entered, if any.
+   *
+   * <p>If the console shows Kafka, the user needs Alter permission on the cluster. Kafka's znodes
+   * are often open to anyone who reaches ZooKeeper, and they include Kafka's ACLs.
+   */
+  public ZooKeeperClient zooKeeper(ClusterAccess cluster) {
+    ZooKeeperSession session = zooKeeperSession(cluster);
+    if (!mayUseZooKeeper(cluster)) {
+      throw ConsoleException.forbidden(
+          "Access to ZooKeeper needs Alter permission on the Kafka cluster, because znodes hold"
+              + " Kafka's ACLs and credentials.");
+    }
+    ConsoleRequest current = Objects.requireNonNull(request);
+    String header = current.isApi() ? current.http().header(ZooKeeperCredentials.HEADER) : null;
+    if (header != null) {
+      session =
+          requestResources.add(new ZooKeeperSession(cluster, ZooKeeperCredentials.parse(header)));
+    }
+    return new ZooKeeperClient(session, current.clientAddress());
+  }
+
+  /**
+   * Returns the members of the ZooKeeper ensemble and their roles. If the console shows Kafka, the
+   * user needs Describe permission on the cluster.
+   */
+  public EnsembleStatus ensembleStatus(ClusterAccess cluster) {
+    ZooKeeperSession session = zooKeeperSession(cluster);
+    if (hasKafka() && !clusterPermissions().describe()) {
+      throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
+    }
+    return EnsembleStatus.fetch(session);
+  }
+
+  private ZooKeeperSession zooKeeperSession(ClusterAccess cluster) {
+    return attachment(ZooKeeperSession.class, () -> new ZooKeeperSession(cluster, null));
   }
 
   String csrfToken() {
     return csrfToken;
   }
 
-  synchronized void close() {
-    closed = true;
-    resources.close();
+  void close() {
+    synchronized (attachments) {
+      attachments.closed = true;
+      attachments.resources.close();
+    }
   }
 }

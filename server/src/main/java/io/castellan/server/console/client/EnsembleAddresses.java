@@ -1,0 +1,78 @@
+package io.castellan.server.console.client;
+
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.ServerLine;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the client addresses of an ensemble's members. */
+final class EnsembleAddresses {
+  private static final Set<String> WILDCARDS = Set.of("", "::", "0:0:0:0:0:0:0:0");
+
+  private EnsembleAddresses() {}
+
+  /**
+   * Returns the server id for each client address.
+   *
+   * <p>A server line has no client address if zoo.cfg sets {@code clientPort} instead. A member
+   * that has a host to itself is then assumed to use the port of the connect string. If members
+   * share a host, the connect string's addresses stand in for them, with a null id.
+   *
+   * @param configured the addresses of the connect string; at least one
+   */
+  static Map<HostPort, @Nullable Long> of(List<ServerLine> members, List<HostPort> configured) {
+    Map<HostPort, @Nullable Long> ids = new LinkedHashMap<>();
+    for (ServerLine member : members) {
+      String host = host(member);
+      ServerLine.Client client = member.client();
+      if (client != null) {
+        boolean onQuorumHost = WILDCARDS.contains(client.host()) || isLoopback(client.host());
+        ids.put(new HostPort(onQuorumHost ? host : client.host(), client.port()), member.id());
+      } else if (members.stream().filter(other -> isSameHost(host(other), host)).count() == 1) {
+        HostPort sameHost =
+            configured.stream()
+                .filter(server -> isSameHost(server.host(), host))
+                .findFirst()
+                .orElse(configured.get(0));
+        ids.put(new HostPort(host, sameHost.port()), member.id());
+      }
+    }
+    if (members.isEmpty() || ids.size() < members.size()) {
+      for (HostPort server : configured) {
+        if (ids.keySet().stream().noneMatch(known -> isSameAddress(known, server))) {
+          ids.put(server, null);
+        }
+      }
+    }
+    // Where both name one server, the connect string's spelling is the one known to work.
+    Map<HostPort, @Nullable Long> preferred = new LinkedHashMap<>();
+    ids.forEach(
+        (address, id) ->
+            preferred.put(
+                configured.stream()
+                    .filter(server -> isSameAddress(server, address))
+                    .findFirst()
+                    .orElse(address),
+                id));
+    return preferred;
+  }
+
+  private static String host(ServerLine member) {
+    return member.addresses().get(0).host();
+  }
+
+  private static boolean isSameAddress(HostPort a, HostPort b) {
+    return a.port() == b.port() && isSameHost(a.host(), b.host());
+  }
+
+  private static boolean isSameHost(String a, String b) {
+    return a.equalsIgnoreCase(b) || (isLoopback(a) && isLoopback(b));
+  }
+
+  private static boolean isLoopback(String host) {
+    return host.equals("localhost") || host.equals("127.0.0.1");
+  }
+}

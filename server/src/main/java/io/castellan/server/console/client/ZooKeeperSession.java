@@ -1,0 +1,246 @@
+package io.castellan.server.console.client;
+
+import io.castellan.server.config.ConsoleZooKeeperAccess;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.DisplayFormat;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.tls.TlsContext;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.server.zkclient.ZkOperationResult;
+import io.castellan.server.zkclient.ZkSessionCredentials;
+import io.castellan.server.zkclient.ZkSessionEventListener;
+import io.castellan.zk.protocol.EventType;
+import io.castellan.zk.protocol.KeeperError;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ZooKeeper session of one console user. It opens on first use and closes when it is idle or
+ * the servers do not respond, so that it never keeps retrying in the background. Thread-safe.
+ */
+public final class ZooKeeperSession implements AutoCloseable {
+  /** The limit on a response. It allows a million children with names of 28 bytes. */
+  static final int MAX_RESPONSE_BYTES = 32 << 20;
+
+  static final long REQUEST_TIMEOUT_MS = 8_000;
+
+  private static final int SESSION_TIMEOUT_MS = 10_000;
+  private static final int IDLE_TIMEOUT_SECONDS = 60;
+  private static final int MAX_IN_FLIGHT = 100;
+
+  /**
+   * A server accepts 60 connections from one address by default ({@code maxClientCnxns}), and the
+   * broker on this machine needs one of them.
+   */
+  private static final int MAX_OPEN_SESSIONS = 30;
+
+  private static final Semaphore OPEN_SESSIONS = new Semaphore(MAX_OPEN_SESSIONS);
+
+  private final ClusterAccess cluster;
+  private final ConsoleZooKeeperAccess access;
+  private final NettyTransport transport;
+  private @Nullable ZooKeeperCredentials credentials;
+  private @Nullable ZkClient client;
+  private @Nullable Future<?> idleTimer;
+  private boolean closed;
+
+  /** The members that were last read, for the times when the ensemble has no quorum. */
+  private volatile List<ServerLine> knownMembers = List.of();
+
+  /** Starts one asynchronous operation. */
+  @FunctionalInterface
+  interface Operation<T> {
+    void start(ZkClient client, Consumer<ZkOperationResult<T>> callback);
+  }
+
+  /**
+   * Creates a session that is not connected yet.
+   *
+   * @param credentials null for none
+   */
+  public ZooKeeperSession(ClusterAccess cluster, @Nullable ZooKeeperCredentials credentials) {
+    ConsoleZooKeeperAccess configured = cluster.config().zooKeeper();
+    if (configured == null) {
+      throw ConsoleException.notFound("This console shows only Kafka. It has no ZooKeeper.");
+    }
+    this.cluster = cluster;
+    this.access = configured;
+    this.credentials = credentials;
+    this.transport =
+        configured.tls() == null
+            ? cluster.transport()
+            : cluster.transport().withSecurity(TlsContext.open(configured.tls()).clientSecurity());
+  }
+
+  ClusterAccess cluster() {
+    return cluster;
+  }
+
+  String kafkaChroot() {
+    return access.kafkaChroot();
+  }
+
+  FourLetterWordClient fourLetterWords() {
+    return new FourLetterWordClient(transport);
+  }
+
+  List<HostPort> servers() {
+    List<HostPort> servers =
+        access.servers().isEmpty() ? cluster.servers().zooKeeperAddresses() : access.servers();
+    if (servers.isEmpty()) {
+      throw ConsoleException.unavailable(
+          "The ZooKeeper server in this process is not running yet. Its log says why.");
+    }
+    return servers;
+  }
+
+  List<ServerLine> knownMembers() {
+    return knownMembers;
+  }
+
+  void rememberMembers(List<ServerLine> members) {
+    knownMembers = members;
+  }
+
+  synchronized @Nullable ZooKeeperCredentials credentials() {
+    return credentials;
+  }
+
+  /** ZooKeeper cannot remove an identity from a session, so this starts a new one. */
+  synchronized void setCredentials(@Nullable ZooKeeperCredentials newCredentials) {
+    credentials = newCredentials;
+    disconnect(client);
+  }
+
+  <T> ZkOperationResult<T> run(Operation<T> operation) {
+    return runAll(List.of(operation), REQUEST_TIMEOUT_MS).get(0);
+  }
+
+  /** Pipelines operations and returns their results in the same order. */
+  <T> List<ZkOperationResult<T>> runAll(List<Operation<T>> operations, long timeoutMs) {
+    ZkClient connected = connect();
+    long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+    List<CompletableFuture<ZkOperationResult<T>>> pending = new ArrayList<>();
+    for (Operation<T> operation : operations) {
+      CompletableFuture<ZkOperationResult<T>> result = new CompletableFuture<>();
+      operation.start(connected, result::complete);
+      pending.add(result);
+    }
+    List<ZkOperationResult<T>> results = new ArrayList<>();
+    try {
+      for (CompletableFuture<ZkOperationResult<T>> future : pending) {
+        ZkOperationResult<T> result =
+            future.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        if (result.error() == KeeperError.AUTH_FAILED
+            || result.error() == KeeperError.CONNECTION_LOSS
+            || result.error() == KeeperError.SESSION_CLOSED_REQUIRE_SASL_AUTH) {
+          disconnect(connected);
+        }
+        results.add(result);
+      }
+      return results;
+    } catch (TimeoutException | ExecutionException e) {
+      // Disconnecting also keeps a queued write from being sent after its failure was reported.
+      disconnect(connected);
+      throw ConsoleException.unavailable(
+          "ZooKeeper at "
+              + DisplayFormat.list(servers())
+              + " did not respond within "
+              + DisplayFormat.duration(timeoutMs)
+              + ". Check that it is running and has a quorum.");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw ConsoleException.unavailable("The console is shutting down.");
+    }
+  }
+
+  private synchronized ZkClient connect() {
+    if (closed) {
+      throw ConsoleException.unauthenticated("The session has ended. Reload the page.");
+    }
+    ZkClient current = client == null ? open() : client;
+    client = current;
+    cancelIdleTimer();
+    idleTimer =
+        transport
+            .eventLoops()
+            .schedule(() -> disconnect(current), IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    return current;
+  }
+
+  private ZkClient open() {
+    List<InetSocketAddress> addresses =
+        servers().stream()
+            .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))
+            .toList();
+    ZkClientSettings settings =
+        new ZkClientSettings("", SESSION_TIMEOUT_MS)
+            .withMaxInFlight(MAX_IN_FLIGHT)
+            .withMaxReceivedBytes(MAX_RESPONSE_BYTES);
+    settings = credentials == null ? settings : credentials.applyTo(settings);
+    if (!OPEN_SESSIONS.tryAcquire()) {
+      throw ConsoleException.unavailable(
+          "The console has "
+              + MAX_OPEN_SESSIONS
+              + " ZooKeeper sessions open, which is its limit. Try again in a minute.");
+    }
+    return ZkClient.start(
+        ZkClientConnectionConfig.tcp(transport, addresses),
+        settings,
+        Runnable::run,
+        new IgnoredEvents());
+  }
+
+  /** Closes a client, unless another one has replaced it already. */
+  private synchronized void disconnect(@Nullable ZkClient expected) {
+    if (client != null && client == expected) {
+      client.abandon();
+      client = null;
+      cancelIdleTimer();
+      OPEN_SESSIONS.release();
+    }
+  }
+
+  private void cancelIdleTimer() {
+    if (idleTimer != null) {
+      idleTimer.cancel(false);
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    disconnect(client);
+  }
+
+  /** The console sets no watches, and it learns of failures from the results of its operations. */
+  private static final class IgnoredEvents implements ZkSessionEventListener {
+    @Override
+    public void onConnected(ZkSessionCredentials session) {}
+
+    @Override
+    public void onDisconnected() {}
+
+    @Override
+    public void onExpired() {}
+
+    @Override
+    public void onAuthFailed() {}
+
+    @Override
+    public void onEvent(EventType type, String path) {}
+  }
+}
