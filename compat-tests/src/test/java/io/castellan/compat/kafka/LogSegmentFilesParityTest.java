@@ -151,6 +151,14 @@ class LogSegmentFilesParityTest {
   private static Set<String> normalizedNames(Map<String, String> beans) {
     return beans.keySet().stream()
         .map(name -> name.replaceAll("(request|version|topic)=[^,/]+", "$1=*"))
+        // The values of these tags depend on the run: its directories, threads, clients and
+        // retries.
+        .map(
+            name ->
+                name.replaceAll(
+                    "(logDirectory|networkProcessor|clientSoftware\\w+|error)=[^,]+", "$1=*"))
+        // Apache Kafka creates each of a topic's meters only at its first event.
+        .map(name -> name.replace("topic=*,type=BrokerTopicMetrics", "type=BrokerTopicMetrics"))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * the reason.
  */
 final class KnownMissingZkMetrics {
-  private static final String ENSEMBLE = "reported only in quorum mode";
+  private static final String ENSEMBLE = "ensemble details that Castellan does not measure";
   private static final String COMMIT_PROCESSOR = "the commit processor exists only in quorum mode";
   private static final String WATCH_CLEANER =
       "specific to Apache ZooKeeper's WatchManagerOptimized";
@@ -20,36 +20,19 @@ final class KnownMissingZkMetrics {
   static {
     register(
         ENSEMBLE,
-        "commit_count",
         "commit_process_time",
         "commit_propagation_latency",
-        "connection_revalidate_count",
-        "diff_count",
-        "election_time",
-        "ensemble_auth_fail",
         "ensemble_auth_skip",
         "ensemble_auth_success",
-        "follower_sync_time",
-        "inflight_diff_count",
-        "inflight_snap_count",
-        "leader_unavailable_time",
-        "learner_commit_received_count",
-        "learner_proposal_received_count",
         "learner_request_processor_queue_size",
-        "looking_count",
-        "observer_sync_time",
         "om_commit_process_time_ms",
         "om_proposal_process_time_ms",
         "proposal_ack_creation_latency",
-        "proposal_count",
         "proposal_latency",
         "quit_leading_due_to_disloyal_voter",
         "quorum_ack_latency",
-        "revalidate_count",
         "skip_learner_request_to_next_processor_count",
-        "snap_count",
-        "socket_closing_time",
-        "unavailable_time");
+        "socket_closing_time");
     register(
         COMMIT_PROCESSOR,
         "commit_commit_proc_req_queued",

@@ -5,11 +5,9 @@ import java.util.concurrent.atomic.LongAdder;
 /** A monotonic counter that any thread may update and read. */
 public final class ConcurrentCounter {
   private final LongAdder count = new LongAdder();
-  private final CounterMetric metric;
+  private final ResettableCount sinceReset = new ResettableCount(count::sum);
 
-  ConcurrentCounter(String name) {
-    metric = new CounterMetric(name, count::sum);
-  }
+  ConcurrentCounter() {}
 
   /** Adds one. */
   public void increment() {
@@ -23,10 +21,10 @@ public final class ConcurrentCounter {
 
   /** Returns the count since the last reset. */
   public long value() {
-    return metric.value();
+    return sinceReset.value();
   }
 
-  Metric metric() {
-    return metric;
+  void reset() {
+    sinceReset.reset();
   }
 }

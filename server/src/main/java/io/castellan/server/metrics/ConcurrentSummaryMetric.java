@@ -1,5 +1,6 @@
 package io.castellan.server.metrics;
 
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAccumulator;
@@ -11,11 +12,12 @@ import org.jspecify.annotations.Nullable;
  * update costs a few atomic operations, whereas {@link SummaryMetric} uses plain stores. The
  * histogram buckets are allocated on first use.
  */
-public final class ConcurrentSummaryMetric {
+public final class ConcurrentSummaryMetric implements Distribution {
   private final LongAdder sum = new LongAdder();
   private final LongAccumulator min = new LongAccumulator(Math::min, Long.MAX_VALUE);
   private final LongAccumulator max = new LongAccumulator(Math::max, 0);
   private final AtomicReference<@Nullable AtomicLongArray> buckets = new AtomicReference<>();
+  private final SlidingWindow window = new SlidingWindow();
 
   /** Records a value. */
   public void add(long value) {
@@ -32,18 +34,30 @@ public final class ConcurrentSummaryMetric {
     max.accumulate(counted);
   }
 
-  /** Returns the statistics of all recorded values. */
+  @Override
   public SummaryMetricSnapshot read() {
-    AtomicLongArray bucketCounts = buckets.get();
-    if (bucketCounts == null) {
+    long[] counts = bucketCounts();
+    long count = Arrays.stream(counts).sum();
+    if (count == 0) {
       return SummaryMetricSnapshot.NONE;
     }
-    long[] copy = new long[bucketCounts.length()];
-    long count = 0;
-    for (int i = 0; i < copy.length; i++) {
-      copy[i] = bucketCounts.get(i);
-      count += copy[i];
+    long largest = max.get();
+    // The minimum is still unset while the first value is being recorded.
+    return new SummaryMetricSnapshot(
+        count, sum.sum(), Math.min(min.get(), largest), largest, window.recent(counts));
+  }
+
+  @Override
+  public void advanceWindow() {
+    window.advance(bucketCounts());
+  }
+
+  private long[] bucketCounts() {
+    AtomicLongArray shared = buckets.get();
+    long[] copy = new long[shared == null ? 0 : shared.length()];
+    for (int i = 0; shared != null && i < copy.length; i++) {
+      copy[i] = shared.get(i);
     }
-    return new SummaryMetricSnapshot(count, sum.sum(), min.get(), max.get(), copy);
+    return copy;
   }
 }

@@ -8,13 +8,11 @@ import java.util.concurrent.ConcurrentHashMap;
  * A counter per key, created on first use and written by one owning thread. Keys come from clients,
  * so their number is limited and further keys are not counted.
  */
-public final class KeyedCounters implements Metric {
-  private final String name;
+public final class KeyedCounters {
   private final int maxKeys;
   private final Map<String, SingleWriterCounter> byKey = new ConcurrentHashMap<>();
 
-  KeyedCounters(String name, int maxKeys) {
-    this.name = name;
+  KeyedCounters(int maxKeys) {
     this.maxKeys = maxKeys;
   }
 
@@ -22,7 +20,7 @@ public final class KeyedCounters implements Metric {
   public void increment(String key) {
     SingleWriterCounter counter = byKey.get(key);
     if (counter == null && byKey.size() < maxKeys) {
-      counter = new SingleWriterCounter(key);
+      counter = new SingleWriterCounter();
       byKey.put(key, counter);
     }
     if (counter != null) {
@@ -30,20 +28,12 @@ public final class KeyedCounters implements Metric {
     }
   }
 
-  @Override
-  public String name() {
-    return name;
+  /** Returns the counters, sorted by key. */
+  Map<String, SingleWriterCounter> byKey() {
+    return new TreeMap<>(byKey);
   }
 
-  @Override
-  public MetricsSnapshot.Value reading() {
-    Map<String, Long> counts = new TreeMap<>();
-    byKey.forEach((key, counter) -> counts.put(key, counter.value()));
-    return new MetricsSnapshot.CounterSetValue(name, counts);
-  }
-
-  @Override
-  public void reset() {
+  void reset() {
     byKey.values().forEach(SingleWriterCounter::reset);
   }
 }

@@ -9,15 +9,11 @@ import org.jspecify.annotations.Nullable;
  * A {@link SummaryMetric} per key, created on first use. Keys come from clients, so their number is
  * limited; values for keys beyond that limit are not recorded.
  */
-public final class KeyedSummaryMetrics implements Metric {
-  private final String name;
-  private final SummaryMetric.Detail detail;
+public final class KeyedSummaryMetrics {
   private final int maxKeys;
   private final Map<String, SummaryMetric> byKey = new ConcurrentHashMap<>();
 
-  KeyedSummaryMetrics(String name, SummaryMetric.Detail detail, int maxKeys) {
-    this.name = name;
-    this.detail = detail;
+  KeyedSummaryMetrics(int maxKeys) {
     this.maxKeys = maxKeys;
   }
 
@@ -30,30 +26,17 @@ public final class KeyedSummaryMetrics implements Metric {
     if (existing != null || byKey.size() >= maxKeys) {
       return existing;
     }
-    SummaryMetric added = new SummaryMetric(key, detail);
+    SummaryMetric added = new SummaryMetric();
     byKey.put(key, added);
     return added;
   }
 
-  /** Returns the statistics of each key, sorted by key. */
-  public Map<String, SummaryMetricSnapshot> read() {
-    Map<String, SummaryMetricSnapshot> readings = new TreeMap<>();
-    byKey.forEach((key, summary) -> readings.put(key, summary.read()));
-    return readings;
+  /** Returns the summaries, sorted by key. */
+  Map<String, SummaryMetric> byKey() {
+    return new TreeMap<>(byKey);
   }
 
-  @Override
-  public String name() {
-    return name;
-  }
-
-  @Override
-  public MetricsSnapshot.Value reading() {
-    return new MetricsSnapshot.SummarySetValue(name, detail, read());
-  }
-
-  @Override
-  public void reset() {
+  void reset() {
     byKey.values().forEach(SummaryMetric::reset);
   }
 }

@@ -1,50 +1,114 @@
 package io.castellan.server.metrics;
 
+import io.castellan.server.lane.Lane;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The named metrics of one server. The starting thread registers them before any read, and each
- * name must be unique.
+ * The metrics of one server. Each is declared here once, and every exporter reads it from here.
  *
- * <p>{@link #read} evaluates gauges, so it must run on the thread that owns their state. For
- * ZooKeeper that is the ensemble lane.
+ * <p>The registry is thread-safe, and no request uses it. {@link #read} evaluates gauges, so it
+ * must run on a thread that may read their state: the ensemble lane for ZooKeeper, and any thread
+ * for the broker.
  */
 public final class MetricRegistry {
-  private final Map<String, Gauge> gauges = new TreeMap<>();
-  private final Map<String, Supplier<Map<String, Number>>> gaugeSets = new TreeMap<>();
-  private final Map<String, Metric> metrics = new TreeMap<>();
-  private final List<Metric> unlisted = new ArrayList<>();
+  /** The label of ZooKeeper's metrics that have one value per key, such as per namespace. */
+  public static final String KEY_LABEL = "key";
 
-  private record Gauge(Supplier<Number> value, boolean slow) {}
+  /** The interval at which the window of recent values advances. */
+  static final long WINDOW_STEP_MS = 60_000;
 
-  /** Registers a gauge that is evaluated by {@link #read}. */
-  public void gauge(String name, Supplier<Number> value) {
-    gauges.put(requireUnique(name), new Gauge(value, false));
+  private static final List<Boolean> ONE_SERIES = List.of(true);
+
+  private final List<MetricSet<?>> sets = new ArrayList<>();
+  private final Set<String> names = new HashSet<>();
+  private final Queue<Consumer<MetricRegistry>> deferred = new ArrayDeque<>();
+  private final List<Supplier<List<MetricsSnapshot.Family>>> collectors = new ArrayList<>();
+  private final List<Supplier<CompletableFuture<?>>> refreshers = new ArrayList<>();
+  private final List<Runnable> resetters = new ArrayList<>();
+
+  /**
+   * Defers declarations until the registry is first used, so that they do not slow down startup.
+   */
+  public synchronized void declareLazily(Consumer<MetricRegistry> declarations) {
+    deferred.add(declarations);
   }
 
   /**
-   * Registers a gauge that is thread-safe but slow to evaluate. It is evaluated only when the
-   * metrics are formatted for output, so it does not delay the thread that reads the other gauges.
+   * Starts a set of metrics that have one time series per entity.
+   *
+   * @param entities lists the current entities, whose number must be bounded; must not block
+   */
+  public synchronized <E> MetricSet<E> forEach(
+      Supplier<? extends Collection<E>> entities, Function<E, Labels> labels) {
+    MetricSet<E> set = new MetricSet<>(this, entities, labels);
+    sets.add(set);
+    return set;
+  }
+
+  /** Starts a set of metrics of one entity. Attributes of the same MBean must share a set. */
+  public <E> MetricSet<E> forOne(E entity, Labels labels) {
+    List<E> one = List.of(entity);
+    return forEach(() -> one, unused -> labels);
+  }
+
+  /** Declares a gauge. JMX reports the value's own type, which should match Apache Kafka's. */
+  public void gauge(MetricDescriptor descriptor, Supplier<?> value) {
+    add(descriptor, MetricType.GAUGE, "", value);
+  }
+
+  /** Declares a ZooKeeper gauge. */
+  public void gauge(String name, Supplier<Number> value) {
+    gauge(describe(name), value);
+  }
+
+  /**
+   * Declares a ZooKeeper gauge that is thread-safe but slow to evaluate. It is evaluated only when
+   * the metrics are formatted for output, so it does not delay the thread that reads the other
+   * gauges.
    */
   public void slowGauge(String name, Supplier<Number> value) {
-    gauges.put(requireUnique(name), new Gauge(value, true));
+    gauge(describe(name), () -> value);
   }
 
-  /** Registers a gauge per key, evaluated by {@link #read}. */
+  /** Declares a ZooKeeper gauge that has one value per key. */
   public void gaugeSet(String name, Supplier<Map<String, Number>> values) {
-    gaugeSets.put(requireUnique(name), values);
+    forEachKey(values).gauge(describe(name), Map.Entry::getValue);
   }
 
-  /** Registers a counter that one thread owns. */
+  /**
+   * Declares a counter whose total the caller maintains.
+   *
+   * @param unit what is counted, such as {@code bytes}
+   */
+  public void counter(MetricDescriptor descriptor, String unit, LongSupplier count) {
+    add(descriptor, MetricType.COUNTER, unit, count::getAsLong);
+  }
+
+  /** Declares a ZooKeeper counter that one thread owns. */
   public SingleWriterCounter counter(String name) {
-    SingleWriterCounter counter = new SingleWriterCounter(requireUnique(name));
-    add(counter.metric());
+    SingleWriterCounter counter = unlistedCounter();
+    counter(describe(name), "", counter::value);
     return counter;
+  }
+
+  /** Declares a ZooKeeper counter whose total the caller maintains. */
+  public void counter(String name, LongSupplier count) {
+    ResettableCount resettable = new ResettableCount(count);
+    onReset(resettable::reset);
+    counter(describe(name), "", resettable::value);
   }
 
   /**
@@ -52,79 +116,146 @@ public final class MetricRegistry {
    * Resetting the registry still resets the counter. The caller reports the value itself.
    */
   public SingleWriterCounter unlistedCounter() {
-    SingleWriterCounter counter = new SingleWriterCounter("unlisted");
-    unlisted.add(counter.metric());
+    SingleWriterCounter counter = new SingleWriterCounter();
+    onReset(counter::reset);
     return counter;
   }
 
-  /** Registers a counter that any thread may update. */
+  /** Declares a ZooKeeper counter that any thread may update. */
   public ConcurrentCounter sharedCounter(String name) {
-    ConcurrentCounter counter = new ConcurrentCounter(requireUnique(name));
-    add(counter.metric());
+    ConcurrentCounter counter = new ConcurrentCounter();
+    onReset(counter::reset);
+    counter(describe(name), "", counter::value);
     return counter;
   }
 
-  /**
-   * Registers a counter whose value the caller maintains. {@link #read} gets the value from the
-   * given supplier.
-   */
-  public void counter(String name, LongSupplier count) {
-    add(new CounterMetric(requireUnique(name), count));
-  }
-
-  /** Registers a metric that has one counter per key. Only one thread may update the counters. */
+  /** Declares a ZooKeeper counter that has one total per key. Only one thread may update it. */
   public KeyedCounters counterSet(String name, int maxKeys) {
-    return register(new KeyedCounters(requireUnique(name), maxKeys));
+    KeyedCounters counters = new KeyedCounters(maxKeys);
+    onReset(counters::reset);
+    forEachKey(counters::byKey).counter(describe(name), "", entry -> entry.getValue().value());
+    return counters;
   }
 
-  /** Registers a summary metric (a distribution of values) that only one thread updates. */
+  /** Declares a histogram of durations that are recorded in microseconds. */
+  public void histogram(MetricDescriptor descriptor, Distribution micros) {
+    add(descriptor, MetricType.HISTOGRAM, "", () -> micros);
+  }
+
+  /** Declares a {@link #histogram} for which JMX also reports the rate of events. */
+  public void timer(MetricDescriptor descriptor, Distribution micros) {
+    add(descriptor, MetricType.TIMER, "calls", () -> micros);
+  }
+
+  /** Declares the share of time that threads have spent in some state since they started. */
+  public void timeShare(MetricDescriptor descriptor, Supplier<TimeShare> share) {
+    add(descriptor, MetricType.TIME_SHARE, "percent", share);
+  }
+
+  /** Declares a ZooKeeper summary (a distribution of values) that only one thread updates. */
   public SummaryMetric summary(String name, SummaryMetric.Detail detail) {
-    return register(new SummaryMetric(requireUnique(name), detail));
+    SummaryMetric summary = new SummaryMetric();
+    onReset(summary::reset);
+    add(describe(name), detail.type(), "", () -> summary);
+    return summary;
+  }
+
+  /** Declares one ZooKeeper summary per key. Only one thread may update them. */
+  public KeyedSummaryMetrics summarySet(String name, SummaryMetric.Detail detail, int maxKeys) {
+    KeyedSummaryMetrics summaries = new KeyedSummaryMetrics(maxKeys);
+    onReset(summaries::reset);
+    forEachKey(summaries::byKey).add(describe(name), detail.type(), "", Map.Entry::getValue);
+    return summaries;
+  }
+
+  /** Adds metrics whose names are known only when they are read. They have no MBeans. */
+  public synchronized void collector(Supplier<List<MetricsSnapshot.Family>> collector) {
+    collectors.add(collector);
   }
 
   /**
-   * Registers one summary metric (a distribution of values) per key. Only one thread may update
-   * them.
+   * Adds a step of {@link #refresh}, for gauges whose values must be fetched from other threads.
    */
-  public KeyedSummaryMetrics summarySet(String name, SummaryMetric.Detail detail, int maxKeys) {
-    return register(new KeyedSummaryMetrics(requireUnique(name), detail, maxKeys));
+  public synchronized void onRefresh(Supplier<CompletableFuture<?>> refresher) {
+    refreshers.add(refresher);
   }
 
-  /** Resets all metrics except gauges. Call on the same thread as {@link #read}. */
-  public void reset() {
-    metrics.values().forEach(Metric::reset);
-    unlisted.forEach(Metric::reset);
+  /** Updates the gauges that report fetched values. May never complete during shutdown. */
+  public synchronized CompletableFuture<Void> refresh() {
+    runDeferredDeclarations();
+    return CompletableFuture.allOf(
+        refreshers.stream().map(Supplier::get).toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Returns a snapshot of all metrics. Call on the thread that owns the gauges' state. */
+  /** Resets ZooKeeper's counters and summaries. Call on the same thread as {@link #read}. */
+  public synchronized void reset() {
+    resetters.forEach(Runnable::run);
+  }
+
+  /** Returns the declared metrics, for an exporter that reads them one at a time. */
+  public synchronized List<MetricSet<?>> sets() {
+    runDeferredDeclarations();
+    return List.copyOf(sets);
+  }
+
+  /** Returns a snapshot of all metrics. Call on a thread that may read the gauges' state. */
   public MetricsSnapshot read() {
-    List<MetricsSnapshot.Value> values = new ArrayList<>(gauges.size() + metrics.size());
-    gauges.forEach(
-        (name, gauge) -> {
-          Number currentValue = gauge.slow ? null : gauge.value.get();
-          values.add(
-              new MetricsSnapshot.GaugeValue(
-                  name, currentValue == null ? gauge.value : () -> currentValue));
-        });
-    gaugeSets.forEach(
-        (name, set) -> values.add(new MetricsSnapshot.GaugeSetValue(name, set.get())));
-    metrics.values().forEach(metric -> values.add(metric.reading()));
-    return new MetricsSnapshot(values);
+    List<MetricsSnapshot.Family> families = new ArrayList<>();
+    sets().forEach(set -> set.readInto(families));
+    families.sort(
+        Comparator.comparing((MetricsSnapshot.Family family) -> family.type() != MetricType.GAUGE)
+            .thenComparing(MetricsSnapshot.Family::name));
+    collectors().forEach(collector -> families.addAll(collector.get()));
+    return new MetricsSnapshot(families);
   }
 
-  private <M extends Metric> M register(M metric) {
-    add(metric);
-    return metric;
+  /** Keeps percentiles limited to recent values, for as long as the lane runs. */
+  public void advanceWindowsOn(Lane lane) {
+    lane.execute(
+        () ->
+            lane.schedule(
+                WINDOW_STEP_MS,
+                () -> {
+                  sets().forEach(MetricSet::advanceWindows);
+                  advanceWindowsOn(lane);
+                }));
   }
 
-  private void add(Metric metric) {
-    metrics.put(metric.name(), metric);
-  }
-
-  private String requireUnique(String name) {
-    if (gauges.containsKey(name) || gaugeSets.containsKey(name) || metrics.containsKey(name)) {
+  synchronized void claim(MetricDescriptor descriptor) {
+    MBeanType mbeanType = descriptor.mbeanType();
+    String name = mbeanType == null ? descriptor.name() : mbeanType + " " + descriptor.name();
+    if (!names.add(name)) {
       throw new IllegalStateException("Metric " + name + " is already registered");
     }
-    return name;
+  }
+
+  private synchronized List<Supplier<List<MetricsSnapshot.Family>>> collectors() {
+    return List.copyOf(collectors);
+  }
+
+  private synchronized void onReset(Runnable resetter) {
+    resetters.add(resetter);
+  }
+
+  private void runDeferredDeclarations() {
+    Consumer<MetricRegistry> declarations;
+    while ((declarations = deferred.poll()) != null) {
+      declarations.accept(this);
+    }
+  }
+
+  private void add(MetricDescriptor descriptor, MetricType type, String unit, Supplier<?> source) {
+    forEach(() -> ONE_SERIES, unused -> Labels.NONE)
+        .add(descriptor, type, unit, unused -> source.get());
+  }
+
+  private <V> MetricSet<Map.Entry<String, V>> forEachKey(Supplier<Map<String, V>> values) {
+    return forEach(
+        () -> values.get().entrySet(), entry -> Labels.NONE.with(KEY_LABEL, entry.getKey()));
+  }
+
+  /** Apache ZooKeeper's Prometheus provider uses a metric's name as its help text. */
+  private static MetricDescriptor describe(String name) {
+    return MetricDescriptor.of(name, name);
   }
 }

@@ -9,5 +9,5 @@ public interface MetricsSource {
    * Starts reading all metrics, without blocking. The result may never complete if the server is
    * shutting down, so callers must use a timeout.
    */
-  CompletableFuture<String> read();
+  CompletableFuture<MetricsSnapshot> read();
 }

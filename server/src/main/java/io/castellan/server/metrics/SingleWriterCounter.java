@@ -5,11 +5,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A monotonic counter that is written by one owning thread and read by any thread. */
 public final class SingleWriterCounter {
   private final AtomicLong count = new AtomicLong();
-  private final CounterMetric metric;
+  private final ResettableCount sinceReset = new ResettableCount(count::getOpaque);
 
-  SingleWriterCounter(String name) {
-    metric = new CounterMetric(name, count::getOpaque);
-  }
+  SingleWriterCounter() {}
 
   /** Adds one. Only the owning thread may call this. */
   public void increment() {
@@ -23,15 +21,11 @@ public final class SingleWriterCounter {
 
   /** Returns the count since the last reset. */
   public long value() {
-    return metric.value();
+    return sinceReset.value();
   }
 
   /** Resets the reported count to zero. May be called on any thread. */
   public void reset() {
-    metric.reset();
-  }
-
-  Metric metric() {
-    return metric;
+    sinceReset.reset();
   }
 }

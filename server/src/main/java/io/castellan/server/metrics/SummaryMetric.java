@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p>One array holds the count, sum, minimum and maximum, followed by the buckets. A reader may see
  * one of them updated slightly before the others.
  */
-public final class SummaryMetric implements Metric {
+public final class SummaryMetric implements Distribution {
   /** Selects which statistics a summary metric exports. */
   public enum Detail {
     /**
@@ -18,7 +18,11 @@ public final class SummaryMetric implements Metric {
      */
     BASIC,
     /** Exports percentiles in addition to the count, sum, mean, minimum and maximum. */
-    ADVANCED
+    ADVANCED;
+
+    MetricType type() {
+      return this == BASIC ? MetricType.BASIC_SUMMARY : MetricType.ADVANCED_SUMMARY;
+    }
   }
 
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -28,16 +32,12 @@ public final class SummaryMetric implements Metric {
   private static final int MAX = 3;
   private static final int FIRST_BUCKET = 4;
 
-  private final String name;
-  private final Detail detail;
   private volatile AtomicLongArray cells =
       new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
   private volatile boolean resetting;
+  private volatile SlidingWindow window = new SlidingWindow();
 
-  SummaryMetric(String name, Detail detail) {
-    this.name = name;
-    this.detail = detail;
-  }
+  SummaryMetric() {}
 
   /** Records a value. Only the owning thread may call this. */
   public void add(long value) {
@@ -64,6 +64,7 @@ public final class SummaryMetric implements Metric {
   public void add(long value, long times) {
     if (resetting) {
       cells = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
+      window = new SlidingWindow();
       resetting = false;
     }
     AtomicLongArray currentCells = cells;
@@ -97,34 +98,37 @@ public final class SummaryMetric implements Metric {
   }
 
   /** Returns the statistics since the last reset. */
+  @Override
   public SummaryMetricSnapshot read() {
     AtomicLongArray currentCells = cells;
     if (resetting || currentCells.getOpaque(COUNT) == 0) {
       return SummaryMetricSnapshot.NONE;
-    }
-    long[] buckets = new long[currentCells.length() - FIRST_BUCKET];
-    for (int i = 0; i < buckets.length; i++) {
-      buckets[i] = currentCells.getOpaque(FIRST_BUCKET + i);
     }
     return new SummaryMetricSnapshot(
         currentCells.getOpaque(COUNT),
         currentCells.getOpaque(SUM),
         currentCells.getOpaque(MIN),
         currentCells.getOpaque(MAX),
-        buckets);
+        window.recent(buckets(currentCells)));
   }
 
   @Override
-  public MetricsSnapshot.Value reading() {
-    return new MetricsSnapshot.SummaryValue(name, detail, read());
+  public void advanceWindow() {
+    // A reset replaces the cells before the window, so reading the window first never pairs a new
+    // window with old counts.
+    SlidingWindow currentWindow = window;
+    currentWindow.advance(buckets(cells));
   }
 
-  @Override
-  public String name() {
-    return name;
+  private static long[] buckets(AtomicLongArray cells) {
+    long[] buckets = new long[cells.length() - FIRST_BUCKET];
+    for (int i = 0; i < buckets.length; i++) {
+      buckets[i] = cells.getOpaque(FIRST_BUCKET + i);
+    }
+    return buckets;
   }
 
-  @Override
+  /** Discards all values. May be called on any thread. */
   public void reset() {
     resetting = true;
   }

@@ -2,15 +2,17 @@ package io.castellan.server.metrics;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.Arrays;
 
 /**
- * An immutable snapshot of a summary.
+ * An immutable snapshot of a summary. As in Apache Kafka and ZooKeeper, percentiles cover recent
+ * values, and the count, sum, mean, minimum and maximum cover all values.
  *
  * @param count the number of values
  * @param sum the sum of all values
  * @param min the minimum; 0 if there are no values
  * @param max the maximum; 0 if there are no values
- * @param buckets the count per bucket; must not be modified
+ * @param buckets the number of recent values in each bucket; must not be modified
  */
 // An array in a record is mutable and breaks equals(). That is harmless here, because each snapshot
 // has a single reader and is never compared.
@@ -31,23 +33,66 @@ public record SummaryMetricSnapshot(long count, long sum, long min, long max, lo
   }
 
   /**
-   * Returns the value at a quantile, or 0 if there are no values.
+   * Returns the value at a quantile of the recent values, or 0 if there are none.
    *
    * @param quantile the quantile, such as 0.99
    */
   public long percentile(double quantile) {
-    long total = 0;
-    for (long bucketCount : buckets) {
-      total += bucketCount;
+    long total = recentCount();
+    if (total == 0) {
+      return 0;
     }
     long rank = Math.max(1, (long) Math.ceil(total * quantile));
     long cumulative = 0;
     for (int i = 0; i < buckets.length; i++) {
       cumulative += buckets[i];
       if (cumulative >= rank) {
-        return Math.max(min, Math.min(max, HistogramBuckets.upperBound(i)));
+        return valueOf(i);
       }
     }
     return max;
+  }
+
+  /** Returns the number of recent values. */
+  public long recentCount() {
+    return Arrays.stream(buckets).sum();
+  }
+
+  /**
+   * Returns the sample standard deviation of the recent values, or 0 if there are fewer than two.
+   */
+  public double standardDeviation() {
+    long total = recentCount();
+    double recentSum = 0;
+    double squares = 0;
+    for (int i = 0; i < buckets.length; i++) {
+      double value = (double) valueOf(i);
+      recentSum += buckets[i] * value;
+      squares += buckets[i] * value * value;
+    }
+    return total < 2
+        ? 0
+        : Math.sqrt(Math.max(0, squares - recentSum * recentSum / total) / (total - 1));
+  }
+
+  /** Returns the statistics of this snapshot's values and another's together. */
+  public SummaryMetricSnapshot merge(SummaryMetricSnapshot other) {
+    if (count == 0 || other.count == 0) {
+      return count == 0 ? other : this;
+    }
+    long[] merged = Arrays.copyOf(buckets, Math.max(buckets.length, other.buckets.length));
+    for (int i = 0; i < other.buckets.length; i++) {
+      merged[i] += other.buckets[i];
+    }
+    return new SummaryMetricSnapshot(
+        count + other.count,
+        sum + other.sum,
+        Math.min(min, other.min),
+        Math.max(max, other.max),
+        merged);
+  }
+
+  private long valueOf(int bucket) {
+    return Math.max(min, Math.min(max, HistogramBuckets.upperBound(bucket)));
   }
 }

@@ -3,43 +3,50 @@ package io.castellan.server.metrics;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
-/**
- * Measures the idle time of a set of threads as elapsed time minus CPU time. Immutable and
- * thread-safe.
- */
+/** Measures the idle time of a set of threads as elapsed time minus CPU time. Thread-safe. */
 public final class ThreadIdleTimeMeter {
-  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+  /** The shortest period over which {@link #recentRatio} is measured, once that much has passed. */
+  private static final long MIN_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
   private final List<Long> threadIds;
-  private final long startNanos = System.nanoTime();
-  private final long initialCpuNanos;
+  private final long startNanos;
+  private TimeShare periodStart = new TimeShare(0, 0);
+  private TimeShare nextPeriodStart = periodStart;
 
   /**
-   * Starts measuring the idle time of some threads.
+   * Creates a meter.
    *
    * @param threadIds the threads, which must stay alive while this object is in use
+   * @param startNanos the {@link System#nanoTime} before the threads started
    */
-  public ThreadIdleTimeMeter(List<Long> threadIds) {
+  public ThreadIdleTimeMeter(List<Long> threadIds, long startNanos) {
     this.threadIds = List.copyOf(threadIds);
-    this.initialCpuNanos = cpuNanos();
+    this.startNanos = startNanos;
   }
 
-  /**
-   * Returns the average time that each thread has not been using the CPU since measuring started,
-   * in nanoseconds.
-   */
-  public long nanos() {
-    long elapsed = System.nanoTime() - startNanos;
-    return Math.max(0, elapsed - (cpuNanos() - initialCpuNanos) / Math.max(1, threadIds.size()));
-  }
-
-  private long cpuNanos() {
-    long total = 0;
+  /** Returns the average time that each thread has not been using the CPU since it started. */
+  public TimeShare sinceStart() {
+    long cpuNanos = 0;
     for (long id : threadIds) {
       // getThreadCpuTime returns -1 for a terminated thread.
-      total += Math.max(0, THREADS.getThreadCpuTime(id));
+      cpuNanos += Math.max(0, threads.getThreadCpuTime(id));
     }
-    return total;
+    long elapsed = System.nanoTime() - startNanos;
+    return new TimeShare(Math.max(0, elapsed - cpuNanos / Math.max(1, threadIds.size())), elapsed);
+  }
+
+  /** Returns the idle share, from 0 to 1, of the time since an earlier call of this method. */
+  public synchronized double recentRatio() {
+    TimeShare now = sinceStart();
+    if (now.elapsedNanos() - nextPeriodStart.elapsedNanos() >= MIN_PERIOD_NANOS) {
+      periodStart = nextPeriodStart;
+      nextPeriodStart = now;
+    }
+    return new TimeShare(
+            now.nanos() - periodStart.nanos(), now.elapsedNanos() - periodStart.elapsedNanos())
+        .ratio();
   }
 }

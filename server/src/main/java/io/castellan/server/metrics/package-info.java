@@ -1,7 +1,8 @@
 /**
- * Counters, summaries and gauges, and the formats in which they are exported.
+ * Counters, histograms and gauges, and the registry in which each server declares them. The
+ * subpackages export a registry over JMX and to Prometheus.
  *
- * <p>To make recording cheap, most metrics are written by only one thread. {@link
+ * <p>To make recording cheap, most of ZooKeeper's metrics are written by only one thread. {@link
  * io.castellan.server.metrics.SingleWriterCounter} and {@link
  * io.castellan.server.metrics.SummaryMetric} use plain loads and opaque stores, so readers may see
  * slightly stale values. {@link io.castellan.server.metrics.ConcurrentCounter} is for counts that
@@ -11,9 +12,11 @@
  * <p>{@code reset} does not write to a counter, because that would race with the writing thread. It
  * records the current value as a baseline instead.
  *
- * <p>Percentiles come from a histogram that counts every value. They are exact up to 31, and have a
- * relative error of at most 1/16 above that. Apache's reservoir sampling is not used, because it
- * needs a random number per request and gives results that depend on chance.
+ * <p>Percentiles come from a histogram that counts every value, and cover the last four to five
+ * minutes. They are exact up to 31, and have a relative error of at most 1/16 above that. Apache's
+ * reservoir sampling is not used, because it needs a random number per request and gives results
+ * that depend on chance. Neither is HdrHistogram, whose recorders add two atomic operations on
+ * shared state to every value and need tens of kilobytes for each of ZooKeeper's many summaries.
  */
 @NullMarked
 package io.castellan.server.metrics;

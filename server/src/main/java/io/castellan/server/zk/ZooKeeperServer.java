@@ -22,7 +22,6 @@ import io.castellan.server.zk.admin.ZkAdminCommandContext;
 import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.ZkAclChecker;
-import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.metrics.jmx.QuorumPeerJmxConfig;
 import io.castellan.server.zk.metrics.jmx.ZkMBeanRegistrar;
@@ -379,7 +378,6 @@ public final class ZooKeeperServer implements AutoCloseable {
     historyLane.start();
     QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);
     QuorumPeerStorage store = storage.directories().quorumPeerStore();
-    QuorumMetrics quorumMetrics = new QuorumMetrics(metrics.registry());
     NettyTransport quorumTransport;
     NettyTransport electionTransport;
     if (sharedPort == null) {
@@ -406,7 +404,7 @@ public final class ZooKeeperServer implements AutoCloseable {
             historyLane,
             new RoleFactory(
                 ensemble, peerConfig, storage.committedLog(), pipeline.preparerFactory()),
-            quorumMetrics,
+            metrics.quorum(),
             quorumTransport,
             electionTransport));
   }
@@ -425,6 +423,7 @@ public final class ZooKeeperServer implements AutoCloseable {
       lane.execute(
           new IdleConnectionReaper(pipeline.clients(), config.sessions().tickTimeMs())::start);
     }
+    metrics.registry().advanceWindowsOn(lanes.admin());
     directories.schedulePurge(lanes.snapshot(), config.purge());
     directories.enableLogPreallocation(lanes.snapshot());
     DeletedZkDataFileMonitor deletedFiles =

@@ -18,6 +18,7 @@ final class PendingZkClientRequest<T> {
   private final Function<JuteReader, T> reader;
   private final Consumer<ZkOperationResult<T>> callback;
   private final Executor executor;
+  final long submittedNanos = System.nanoTime();
   int xid;
 
   /**

@@ -1,5 +1,6 @@
 package io.castellan.server.zkclient;
 
+import io.castellan.server.metrics.Distribution;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
@@ -60,6 +61,11 @@ public final class ZkClient implements AutoCloseable {
     ZkClientSession session = new ZkClientSession(servers, settings, chroot, executor, listener);
     session.start();
     return new ZkClient(session, executor, chroot);
+  }
+
+  /** Returns the times from submitting an operation until the server's response. */
+  public Distribution latencyMicros() {
+    return session.latencyMicros();
   }
 
   /** Creates a node. The response has its path, including the suffix of a sequential node. */

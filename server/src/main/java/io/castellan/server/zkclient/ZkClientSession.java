@@ -1,6 +1,8 @@
 package io.castellan.server.zkclient;
 
 import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.metrics.ConcurrentSummaryMetric;
+import io.castellan.server.metrics.Distribution;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteException;
@@ -53,6 +55,7 @@ final class ZkClientSession {
       new MpscUnboundedArrayQueue<>(CHUNK);
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private final CountDownLatch closedLatch = new CountDownLatch(1);
+  private final ConcurrentSummaryMetric latencyMicros = new ConcurrentSummaryMetric();
   private volatile int knownGeneration;
   private volatile long sessionId;
 
@@ -119,6 +122,10 @@ final class ZkClientSession {
    */
   int knownGeneration() {
     return knownGeneration;
+  }
+
+  Distribution latencyMicros() {
+    return latencyMicros;
   }
 
   long sessionId() {
@@ -352,6 +359,7 @@ final class ZkClientSession {
       result = ZkOperationResult.failed(error == null ? KeeperError.SYSTEM_ERROR : error);
     }
     sent.poll();
+    latencyMicros.add(TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - op.submittedNanos));
     PendingZkClientRequest.Watch watch = op.watch;
     if (watch != null) {
       if (result.isOk()) {

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -53,6 +55,57 @@ class MetricRegistryTest {
   }
 
   @Test
+  void percentilesCoverOnlyRecentValuesWhileTotalsCoverAll() {
+    SummaryMetric single = registry.summary("single", SummaryMetric.Detail.ADVANCED);
+    ConcurrentSummaryMetric concurrent = new ConcurrentSummaryMetric();
+    registry.histogram(MetricDescriptor.of("concurrent", "help"), concurrent);
+    single.add(1000);
+    concurrent.add(1000);
+    advanceWindows(SlidingWindow.STEPS - 1);
+    single.add(3);
+    concurrent.add(3);
+    assertEquals(1000, single.read().percentile(0.99));
+    assertEquals(1000, concurrent.read().percentile(0.99));
+
+    advanceWindows(1);
+    for (Distribution distribution : List.of(single, concurrent)) {
+      assertEquals(3, distribution.read().percentile(0.99));
+      assertEquals(2, distribution.read().count());
+      assertEquals(1000, distribution.read().max());
+    }
+
+    advanceWindows(SlidingWindow.STEPS);
+    String text = PrometheusExposition.format(registry.read(), false);
+    assertTrue(text.contains("single{quantile=\"0.99\",} NaN\nsingle_count 2.0"), text);
+    assertEquals(0, concurrent.read().percentile(0.99));
+  }
+
+  @Test
+  void valuesRecordedAfterResetAreRecent() {
+    SummaryMetric summary = registry.summary("latency", SummaryMetric.Detail.ADVANCED);
+    summary.add(5);
+    advanceWindows(SlidingWindow.STEPS);
+    registry.reset();
+    summary.add(5);
+    assertEquals(5, summary.read().percentile(0.5));
+  }
+
+  @Test
+  void lazyDeclarationsRunOnceAtTheFirstRead() {
+    int[] runs = {0};
+    registry.declareLazily(metrics -> metrics.gauge("late" + ++runs[0], () -> 1));
+    assertEquals(0, runs[0]);
+    assertEquals("late1", registry.read().families().get(0).name());
+    assertEquals(1, registry.read().families().size());
+  }
+
+  private void advanceWindows(int steps) {
+    for (int i = 0; i < steps; i++) {
+      registry.sets().forEach(MetricSet::advanceWindows);
+    }
+  }
+
+  @Test
   void histogramBucketsCoverAllValuesWithoutGaps() {
     for (int i = 0; i < HistogramBuckets.COUNT; i++) {
       assertEquals(i, HistogramBuckets.indexOf(HistogramBuckets.upperBound(i)));
@@ -85,7 +138,7 @@ class MetricRegistryTest {
     assertEquals(1, counter.value());
     assertEquals(1, shared.value());
     assertEquals(2, summary.read().max());
-    assertTrue(registry.read().values().contains(new MetricsSnapshot.CounterValue("derived", 1)));
+    assertTrue(PrometheusExposition.format(registry.read(), false).contains("\nderived 1.0\n"));
   }
 
   @Test
@@ -97,9 +150,9 @@ class MetricRegistryTest {
         summary.add(1);
       }
     }
-    assertEquals(2, set.read().size());
-    SummaryMetricSnapshot first = set.read().get("a");
-    assertTrue(first != null && first.count() == 2);
+    assertEquals(2, set.byKey().size());
+    SummaryMetric first = set.byKey().get("a");
+    assertTrue(first != null && first.read().count() == 2);
   }
 
   @Test
@@ -144,6 +197,6 @@ class MetricRegistryTest {
         readlatency_count 1.0
         readlatency_sum 2.0
         """,
-        new PrometheusTextWriter().add(registry.read()).toString());
+        PrometheusExposition.format(registry.read(), false));
   }
 }

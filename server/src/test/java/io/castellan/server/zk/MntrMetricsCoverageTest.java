@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.message.Auth;
 import io.castellan.zk.protocol.message.Connect;
 import io.castellan.zk.protocol.message.RequestHeader;
 import io.castellan.zk.protocol.message.SetData;
@@ -59,6 +60,25 @@ class MntrMetricsCoverageTest {
           // This metric counts only clients on other hosts, and every client in this test is local.
           "non_mtls_remote_conn_count");
 
+  /** The metrics that stay 0 on the standalone server of this test. */
+  private static final Set<String> ENSEMBLE_ONLY =
+      Set.of(
+          "commit_count",
+          "diff_count",
+          "election_time",
+          "follower_sync_time",
+          "inflight_diff_count",
+          "inflight_snap_count",
+          "leader_unavailable_time",
+          "learner_commit_received_count",
+          "learner_proposal_received_count",
+          "looking_count",
+          "observer_sync_time",
+          "proposal_count",
+          "revalidate_count",
+          "snap_count",
+          "unavailable_time");
+
   private static final List<String> PREFIXES =
       List.of("avg_", "min_", "max_", "sum_", "p50_", "p95_", "p99_", "p999_");
 
@@ -100,6 +120,8 @@ class MntrMetricsCoverageTest {
             "nio.sessionlessCnxnTimeout", "500",
             "jvm.pause.monitor", "true",
             "jvm.pause.sleep.time.ms", "20",
+            "authProvider.1", "org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider",
+            "ensembleAuthName", "production",
             "enforceQuota", "true");
     try (TestZkServer server = TestZkServer.start(directory, settings)) {
       checkStartupMetrics(server);
@@ -114,6 +136,7 @@ class MntrMetricsCoverageTest {
       Set<String> reported = new TreeSet<>(mntr(server).keySet());
       reported.removeAll(increased);
       reported.removeAll(NOT_EXERCISED);
+      reported.removeAll(ENSEMBLE_ONLY);
       // Per-namespace metrics are checked separately below, by the suffix of their names.
       reported.removeIf(name -> name.endsWith("_per_namespace"));
       assertEquals(
@@ -458,6 +481,27 @@ class MntrMetricsCoverageTest {
           client.close();
         },
         "auth_failed_count");
+    assertIncreases(
+        server,
+        () -> {
+          try (RawZkClient client = server.rawClient()) {
+            client.connect(0, new byte[16], 20 * TestZkServer.TICK_MS);
+            client.send(
+                RequestHeader.AUTH_XID,
+                OpCode.AUTH,
+                new Auth.Request(0, "ensemble", "staging".getBytes(StandardCharsets.UTF_8))::write);
+            client.awaitClose();
+          }
+        },
+        "ensemble_auth_fail");
+    assertIncreases(
+        server,
+        () -> {
+          try (RawZkClient client = server.rawClient()) {
+            client.connect(42, new byte[16], 20 * TestZkServer.TICK_MS);
+          }
+        },
+        "connection_revalidate_count");
   }
 
   private static void create(ZooKeeper client, String path, CreateMode mode) throws Exception {

@@ -30,7 +30,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
 /** An in-process ensemble of Castellan ZooKeeper servers on free ports. */
-final class TestEnsemble implements AutoCloseable {
+public final class TestEnsemble implements AutoCloseable {
   static final int TICK_MS = 200;
   private static final long TIMEOUT_MS = 30_000;
 
@@ -45,7 +45,7 @@ final class TestEnsemble implements AutoCloseable {
   private final Map<Long, ZooKeeperServer> servers = new TreeMap<>();
 
   /** Configures an ensemble without starting any server. */
-  TestEnsemble(Path directory, int voters, int observers) throws IOException {
+  public TestEnsemble(Path directory, int voters, int observers) throws IOException {
     this.directory = directory;
     int count = voters + observers;
     List<Integer> ports = Stream.generate(FreePorts::free).limit(3L * count).toList();
@@ -87,11 +87,15 @@ final class TestEnsemble implements AutoCloseable {
     }
   }
 
+  /** Returns the port of a server's Prometheus endpoint. */
+  public int prometheusPort(long id) {
+    return Objects.requireNonNull(Objects.requireNonNull(servers.get(id)).prometheusAddress())
+        .getPort();
+  }
+
   /** Returns the output of a server's Prometheus endpoint. */
   String prometheus(long id) throws IOException {
-    InetSocketAddress address =
-        Objects.requireNonNull(Objects.requireNonNull(servers.get(id)).prometheusAddress());
-    URI uri = URI.create("http://127.0.0.1:" + address.getPort() + "/metrics");
+    URI uri = URI.create("http://127.0.0.1:" + prometheusPort(id) + "/metrics");
     try (InputStream in = uri.toURL().openStream()) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
@@ -107,7 +111,7 @@ final class TestEnsemble implements AutoCloseable {
   }
 
   /** Sets a zoo.cfg key on every server. */
-  TestEnsemble with(String key, String value) {
+  public TestEnsemble with(String key, String value) {
     zooCfg.put(key, value);
     return this;
   }
@@ -180,7 +184,7 @@ final class TestEnsemble implements AutoCloseable {
             }));
   }
 
-  void startAll() throws IOException {
+  public void startAll() throws IOException {
     for (long id : clientPorts.keySet()) {
       start(id);
     }
@@ -212,7 +216,7 @@ final class TestEnsemble implements AutoCloseable {
         Objects.requireNonNull(zooCfg.get("server." + id)).split(":", -1)[part]);
   }
 
-  int port(long id) {
+  public int port(long id) {
     return Objects.requireNonNull(clientPorts.get(id));
   }
 
@@ -264,7 +268,7 @@ final class TestEnsemble implements AutoCloseable {
   /**
    * Waits until there is a leader and every running server is serving, and returns the leader's id.
    */
-  long awaitLeader() throws InterruptedException {
+  public long awaitLeader() throws InterruptedException {
     await(
         "a leader among servers " + servers.keySet(),
         () ->

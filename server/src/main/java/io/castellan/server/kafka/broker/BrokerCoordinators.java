@@ -4,14 +4,15 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.coordinator.CoordinatorLeadershipListener;
+import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
-import io.castellan.server.kafka.metrics.jmx.CoordinatorMBeans;
+import io.castellan.server.kafka.metrics.GroupCoordinatorCounters;
+import io.castellan.server.kafka.metrics.GroupMetrics;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
@@ -24,6 +25,11 @@ import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerChannel;
 import io.castellan.server.kafka.txn.rpc.TxnPartitionVerificationMetrics;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -165,24 +171,42 @@ final class BrokerCoordinators implements AutoCloseable {
     }
   }
 
-  /** Returns the source of consumer group state and lag reports. */
-  GroupMetricsSnapshot.Source groupReports() {
-    return lagCollector;
+  /** Declares the metrics of the groups and of the coordinators. */
+  void declareMetrics(MetricRegistry registry) {
+    new GroupMetrics(lagCollector).declare(registry);
+    MBeanType groupType = new MBeanType("kafka.server", "group-coordinator-metrics");
+    MetricSet<GroupCoordinatorCounters> groupSet = registry.forOne(groups.counts(), Labels.NONE);
+    declareLoadTimes(groupSet, groupType, groups.runtime());
+    GroupCoordinatorCounters.declare(groupSet, groupType);
+    declareLoadTimes(
+        registry.forOne(transactions, Labels.NONE),
+        new MBeanType("kafka.server", "transaction-coordinator-metrics"),
+        transactions.runtime());
+    addPartitionsMetrics.declareMetrics(registry);
+    registry.counter(
+        MetricDescriptor.of(
+            "castellan_unreadable_coordinator_records_total",
+            "Records in internal topics that a coordinator skipped as unreadable; see the broker log"),
+        "",
+        this::unreadableRecordCount);
   }
 
-  /** Returns the coordinator metrics that are exposed over JMX. */
-  CoordinatorMBeans mbeans() {
-    return new CoordinatorMBeans(
-        lagCollector,
-        groups.counts(),
-        groups.runtime()::loadTimes,
-        transactions.runtime()::loadTimes,
-        addPartitionsMetrics::micros,
-        addPartitionsMetrics::failures);
+  private static void declareLoadTimes(
+      MetricSet<?> set, MBeanType type, CoordinatorRuntime<?> coordinator) {
+    set.gauge(
+        type.attribute(
+            "partition-load-time-max",
+            "Longest time to load a coordinator partition, in milliseconds"),
+        unused -> (double) coordinator.loadTimes().max());
+    set.gauge(
+        type.attribute(
+            "partition-load-time-avg",
+            "Mean time to load a coordinator partition, in milliseconds"),
+        unused -> coordinator.loadTimes().mean());
   }
 
   /** Returns the number of unreadable records that the coordinators have skipped since startup. */
-  long unreadableRecordCount() {
+  private long unreadableRecordCount() {
     return groups.runtime().unreadableCount()
         + transactions.runtime().unreadableCount()
         + shares.runtime().unreadableCount();

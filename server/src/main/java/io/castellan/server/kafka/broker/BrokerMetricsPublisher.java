@@ -1,49 +1,64 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
-import io.castellan.server.kafka.metrics.BrokerPrometheusMetrics;
-import io.castellan.server.kafka.metrics.ControllerAndZkPrometheusMetrics;
-import io.castellan.server.kafka.metrics.NetworkPrometheusMetrics;
-import io.castellan.server.kafka.metrics.StoragePrometheusMetrics;
-import io.castellan.server.kafka.metrics.jmx.ClusterImageGauges;
-import io.castellan.server.kafka.metrics.jmx.KafkaCompatibleMBeans;
+import io.castellan.server.kafka.metrics.BrokerMetricsAddress;
+import io.castellan.server.kafka.metrics.BrokerState;
+import io.castellan.server.kafka.metrics.ClientTelemetryExporter;
+import io.castellan.server.kafka.metrics.ControllerMetrics;
+import io.castellan.server.kafka.metrics.LinuxDiskIoMetrics;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
+import io.castellan.server.metrics.CastellanVersion;
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
+import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.MetricsSource;
+import io.castellan.server.metrics.jmx.JmxExporter;
+import io.castellan.server.metrics.prometheus.PrometheusEndpoint;
+import io.castellan.server.net.BlockingTaskThreadPools;
+import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Publishes the broker's metrics over JMX and, if a metrics port is set, over HTTP. */
-final class BrokerMetricsPublisher {
+/**
+ * Owns the broker's metric registry, and exports it over JMX and, if a metrics port is set, over
+ * HTTP. The exporters start before log recovery, so that monitoring can see the broker's state
+ * during a long startup.
+ */
+final class BrokerMetricsPublisher implements MetricsSource {
   private static final Logger log = LoggerFactory.getLogger(BrokerMetricsPublisher.class);
 
-  private final @Nullable Integer metricsPort =
-      Integer.getInteger(BrokerMetricsHttpServer.PORT_PROPERTY);
-  private final BrokerTopicStats topicStats = new BrokerTopicStats();
+  /** How long a scrape waits for consumer lag before it reports the previous values. */
+  private static final long REFRESH_TIMEOUT_MS = 4_500;
+
+  private final @Nullable InetSocketAddress endpointAddress =
+      BrokerMetricsAddress.parse(System::getProperty);
+  private final MetricRegistry registry = new MetricRegistry();
+  private final long startNanos = System.nanoTime();
   private final BrokerConfig config;
   private final BrokerResourceManager runtime;
+  private final JmxExporter jmx;
   private final @Nullable ClientTelemetryManager telemetry;
+  private volatile BrokerState state = BrokerState.STARTING;
 
   BrokerMetricsPublisher(BrokerConfig config, BrokerResourceManager runtime) {
     this.config = config;
     this.runtime = runtime;
+    this.jmx = new JmxExporter(registry, runtime.maintenanceLane());
     this.telemetry =
-        metricsPort == null
+        endpointAddress == null
             ? null
             : new ClientTelemetryManager(config.clients().telemetryMaxBytes(), runtime.clock());
-  }
-
-  BrokerTopicStats topicStats() {
-    return topicStats;
   }
 
   /**
@@ -59,69 +74,88 @@ final class BrokerMetricsPublisher {
     }
   }
 
-  MetricsSource start(
+  void setState(BrokerState newState) {
+    state = newState;
+  }
+
+  /** Starts the exporters, which report only the process's metrics until {@link #addComponents}. */
+  void start(NettyTransport transport) throws IOException {
+    registry.declareLazily(unused -> declareProcessMetrics());
+    if (endpointAddress != null) {
+      PrometheusEndpoint endpoint =
+          runtime.add(new PrometheusEndpoint(transport, endpointAddress, this, true));
+      log.info("Metrics endpoint started address={} path=/metrics", endpoint.address());
+    }
+    runtime.addMaintenanceTask(jmx).start();
+    registry.advanceWindowsOn(runtime.maintenanceLane());
+  }
+
+  /** Adds the metrics of the broker's components, once they have all started. */
+  void addComponents(
       BrokerNetworkLayer network,
       BrokerLifecycle lifecycle,
       BrokerStorageLayer storage,
-      BrokerCoordinators coordinators)
-      throws IOException {
+      ReplicationComponentFactory replication,
+      BrokerCoordinators coordinators) {
     HangingTransactionDetector lateTransactions =
         new HangingTransactionDetector(
             storage.partitions(),
             runtime.maintenanceLane(),
             config.transactions().maxTimeoutMs() + HangingTransactionDetector.GRACE_MS);
     lateTransactions.start();
-    MetadataCache metadataCache = lifecycle.metadataCache();
-    ClusterImageGauges cluster =
-        new ClusterImageGauges(metadataCache.brokerId(), metadataCache::image);
-    Supplier<BrokerPrometheusMetrics> metrics =
-        () ->
-            new BrokerPrometheusMetrics(
-                new NetworkPrometheusMetrics(network.apiTable(), network.clients()),
-                topicStats,
-                new StoragePrometheusMetrics(
-                    storage.partitions(),
-                    storage.directories(),
-                    lifecycle.replicationStats(),
-                    storage.cleaner()),
-                new ControllerAndZkPrometheusMetrics(
-                    cluster::isController,
-                    cluster::offlinePartitionCount,
-                    cluster::offlineReplicaCount,
-                    lifecycle.sessionStats()),
-                network.quotas(),
-                lateTransactions::partitionCount,
-                coordinators::unreadableRecordCount,
-                telemetry);
-    if (metricsPort != null) {
-      BrokerMetricsHttpServer http =
-          runtime.add(
-              new BrokerMetricsHttpServer(
-                  network.transport(),
-                  new InetSocketAddress(metricsPort),
-                  metrics.get(),
-                  coordinators.groupReports()));
-      log.info("Metrics endpoint started address={} path=/metrics", http.address());
-    }
-    KafkaCompatibleMBeans beans =
-        new KafkaCompatibleMBeans(
-            network.apiTable(),
-            topicStats,
-            storage.partitions(),
-            storage.directories(),
-            cluster,
-            lifecycle.replicationStats(),
-            coordinators.mbeans(),
-            network.quotas(),
-            lateTransactions::partitionCount,
-            runtime.clock().wallClockMs(),
-            lifecycle.sessionStats(),
-            network.transport()::threadIds);
-    runtime.addMaintenanceTask(beans.createManager(runtime.maintenanceLane())).start();
-    return () -> {
-      CompletableFuture<String> text = new CompletableFuture<>();
-      coordinators.groupReports().collect(groups -> text.complete(metrics.get().render(groups)));
-      return text;
-    };
+    long startedMs = runtime.clock().wallClockMs();
+    registry.declareLazily(
+        unused -> {
+          declareIdentity(lifecycle.metadataCache(), startedMs);
+          network.declareMetrics(registry, startNanos);
+          lifecycle.declareMetrics(registry);
+          storage.declareMetrics(registry);
+          replication.declareMetrics(registry, storage.partitions());
+          coordinators.declareMetrics(registry);
+          lateTransactions.declareMetrics(registry);
+          if (telemetry != null) {
+            ClientTelemetryExporter.declare(registry, telemetry);
+          }
+        });
+    storage.partitions().setChangeListener(jmx::requestUpdate);
+    jmx.requestUpdate();
+  }
+
+  @Override
+  public CompletableFuture<MetricsSnapshot> read() {
+    // The caller may be an event loop, and the first read has to run the declarations.
+    Executor worker = BlockingTaskThreadPools.cpu();
+    return CompletableFuture.supplyAsync(registry::refresh, worker)
+        .thenCompose(
+            refresh -> refresh.completeOnTimeout(null, REFRESH_TIMEOUT_MS, TimeUnit.MILLISECONDS))
+        .thenApplyAsync(refreshed -> registry.read(), worker);
+  }
+
+  private void declareProcessMetrics() {
+    MBeanType server = new MBeanType("kafka.server", "KafkaServer");
+    registry.gauge(
+        server.metric(
+            "BrokerState",
+            "1 starting, 2 recovering logs, 3 running, 6 in controlled shutdown, 7 shutting down"),
+        () -> state.code());
+    LinuxDiskIoMetrics.declare(registry, server);
+  }
+
+  private void declareIdentity(MetadataCache metadataCache, long startedMs) {
+    registry.gauge(
+        new MBeanType("kafka.server", "KafkaServer")
+            .metric("ClusterId", "The cluster ID")
+            .jmxOnly(),
+        () -> metadataCache.image().clusterId());
+    MBeanType type = new MBeanType("kafka.server", "app-info");
+    MetricSet<String> info =
+        registry.forOne(
+            CastellanVersion.TEXT, Labels.of("id", Integer.toString(metadataCache.brokerId())));
+    info.gauge(
+        type.attribute("Version", "Castellan's version and commit").jmxOnly(), version -> version);
+    info.gauge(
+        type.attribute("StartTimeMs", "When the broker started serving, in epoch milliseconds"),
+        version -> startedMs);
+    new ControllerMetrics(metadataCache.brokerId(), metadataCache::image).declare(registry);
   }
 }

@@ -10,16 +10,20 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.network.AdvertisedListenerChecker;
 import io.castellan.server.kafka.network.Authorizer;
-import io.castellan.server.kafka.network.ClientConnectionCounts;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
+import io.castellan.server.kafka.network.SocketServerMetrics;
 import io.castellan.server.kafka.network.StartupGate;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.quota.ClientQuotaMetrics;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.ThreadIdleTimeMeter;
 import io.castellan.server.net.NettyTransport;
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
@@ -34,7 +38,6 @@ import java.io.IOException;
  */
 final class BrokerNetworkLayer implements AutoCloseable {
   private final KafkaApiHandlerRegistry apiTable = new KafkaApiHandlerRegistry();
-  private final ClientConnectionCounts clients = new ClientConnectionCounts();
   private final AdvertisedListenerChecker advertisedChecker = new AdvertisedListenerChecker();
   private final StartupGate startupGate = new StartupGate();
   private final String interBrokerListener;
@@ -44,6 +47,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
   private final ListenerSecurityManager listenerSecurity;
   private final ClientQuotaManager quotas;
   private final DynamicConnectionQuotas connectionQuotas;
+  private final ListenerContext context;
   private final BrokerListenerManager listeners;
 
   BrokerNetworkLayer(
@@ -61,7 +65,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
         eventLoops.withSecurity(listenerSecurity.interBrokerSecurity(interBrokerListener));
     this.quotas = ClientQuotaLoader.create(config.clients(), clock);
     this.connectionQuotas = new DynamicConnectionQuotas(config);
-    ListenerContext context = listenerContext(config.sockets(), security.authorizer());
+    this.context = listenerContext(config.sockets(), security.authorizer());
     this.listeners =
         new BrokerListenerManager(
             config.listeners(),
@@ -78,7 +82,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
             sockets.queuedMaxRequests(),
             sockets.queuedMaxBytes() > 0 ? sockets.queuedMaxBytes() : directMemoryShare),
         new UnfinishedFrames(directMemoryShare),
-        clients,
+        new SocketServerMetrics(),
         advertisedChecker,
         startupGate,
         authorizer,
@@ -87,10 +91,6 @@ final class BrokerNetworkLayer implements AutoCloseable {
 
   KafkaApiHandlerRegistry apiTable() {
     return apiTable;
-  }
-
-  ClientConnectionCounts clients() {
-    return clients;
   }
 
   ClientQuotaManager quotas() {
@@ -159,6 +159,33 @@ final class BrokerNetworkLayer implements AutoCloseable {
                   endpoint.listener(), endpoint.host(), endpoint.port()));
     }
     startupGate.open();
+  }
+
+  /**
+   * Declares the request, connection, quota and idle time metrics.
+   *
+   * @param startNanos the {@link System#nanoTime} before the event loops started
+   */
+  void declareMetrics(MetricRegistry registry, long startNanos) {
+    apiTable.declareMetrics(registry);
+    context.metrics().declareMetrics(registry);
+    context.produceLimiter().declareMetrics(registry);
+    ClientQuotaMetrics.declare(registry, quotas);
+    // Apache Kafka has separate network and request handler threads; here the event loops do both
+    // jobs.
+    ThreadIdleTimeMeter idle = new ThreadIdleTimeMeter(eventLoops.threadIds(), startNanos);
+    registry.timeShare(
+        new MBeanType("kafka.server", "KafkaRequestHandlerPool")
+            .metric(
+                "RequestHandlerAvgIdlePercent",
+                "Idle share of the event loops since startup, from 0 to 1"),
+        idle::sinceStart);
+    registry.gauge(
+        new MBeanType("kafka.network", "SocketServer")
+            .metric(
+                "NetworkProcessorAvgIdlePercent",
+                "Recent idle share of the event loops, from 0 to 1"),
+        idle::recentRatio);
   }
 
   /** Closes the listeners and their connections. The event loops keep running. */

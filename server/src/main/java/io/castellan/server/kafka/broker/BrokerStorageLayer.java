@@ -6,8 +6,10 @@ import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.ProducerStateSettings;
 import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.partition.HostedPartitionMetrics;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.partition.LogDirectoryMetrics;
 import io.castellan.server.kafka.partition.LogMaintenanceScheduler;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.ReplicaManager;
@@ -15,6 +17,7 @@ import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.lane.BackgroundIoExecutor;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricRegistry;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +49,15 @@ record BrokerStorageLayer(
 
   LogDirectories directories() {
     return logManager.directories();
+  }
+
+  /** Declares the metrics of the partitions, the log directories and the log cleaner. */
+  void declareMetrics(MetricRegistry registry) {
+    HostedPartitionMetrics.declare(registry, partitions());
+    LogDirectoryMetrics.declare(registry, logManager);
+    if (cleaner != null) {
+      cleaner.declareMetrics(registry);
+    }
   }
 
   /** Recovers the logs and starts the background work. */

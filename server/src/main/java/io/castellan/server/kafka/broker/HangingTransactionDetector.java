@@ -6,6 +6,8 @@ import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -52,6 +54,14 @@ final class HangingTransactionDetector {
   /** Starts the periodic check for hanging transactions. Callable from any thread. */
   void start() {
     lane.execute(() -> lane.schedule(CHECK_MS, this::check));
+  }
+
+  /** Declares the number of partitions with a hanging transaction. */
+  void declareMetrics(MetricRegistry registry) {
+    registry.gauge(
+        new MBeanType("kafka.server", "ReplicaManager")
+            .metric("PartitionsWithLateTransactionsCount", "Partitions with a hanging transaction"),
+        this::partitionCount);
   }
 
   /** Returns the number of partitions with a hanging transaction. Callable from any thread. */

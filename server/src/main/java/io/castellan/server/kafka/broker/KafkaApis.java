@@ -89,7 +89,6 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.handler.admin.AlterPartitionReassignmentsHandler;
@@ -271,11 +270,10 @@ public final class KafkaApis {
    * <p>A topic can also lack an ID after a broker older than 2.8 has joined the cluster. The broker
    * therefore stops advertising these versions as soon as a producer sends the all-zero ID.
    */
-  void serveProduce(
-      HostedPartitionRegistry partitions, ProduceAppender appends, BrokerTopicStats topicStats) {
+  void serveProduce(HostedPartitionRegistry partitions, ProduceAppender appends) {
     registry.register(
         Produce.Request.class,
-        new ProduceHandler(partitions, cluster, appends, topicStats, this::disableProduceByTopicId),
+        new ProduceHandler(partitions, cluster, appends, this::disableProduceByTopicId),
         zkStores.assignsTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
   }
 
@@ -293,19 +291,14 @@ public final class KafkaApis {
    * on the {@code reads} executor.
    */
   void serveLogs(
-      BrokerStorageLayer storage,
-      ReplicationThrottle leaderThrottle,
-      Executor reads,
-      BrokerTopicStats topicStats,
-      Clock clock) {
+      BrokerStorageLayer storage, ReplicationThrottle leaderThrottle, Executor reads, Clock clock) {
     HostedPartitionRegistry partitions = storage.partitions();
     FetchSessionCache sessions =
         new FetchSessionCache(
             config.fetch().sessionSlots(), clock, config.replication().lagTimeMs());
     registry.register(
         Fetch.Request.class,
-        new FetchHandler(
-            partitions, cluster, sessions, reads, config.fetch(), topicStats, leaderThrottle));
+        new FetchHandler(partitions, cluster, sessions, reads, config.fetch(), leaderThrottle));
     registry.register(
         ListOffsets.Request.class, new ListOffsetsHandler(partitions, cluster, reads, clock));
     registry.register(
@@ -362,10 +355,7 @@ public final class KafkaApis {
    * Registers the handlers of the share group APIs (KIP-932) and of the inter-broker APIs that read
    * and write share group state.
    */
-  void serveShareGroups(
-      BrokerCoordinators coordinators,
-      HostedPartitionRegistry partitions,
-      BrokerTopicStats topicStats) {
+  void serveShareGroups(BrokerCoordinators coordinators, HostedPartitionRegistry partitions) {
     ShareGroupComponents shares = coordinators.shares();
     if (config.shareGroups().served()) {
       CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
@@ -373,12 +363,7 @@ public final class KafkaApis {
       registry.register(
           ShareFetch.Request.class,
           new ShareFetchHandler(
-              partitions,
-              cluster,
-              shares.sharePartitions(),
-              sessions,
-              config.fetch().maxBytes(),
-              topicStats));
+              partitions, cluster, shares.sharePartitions(), sessions, config.fetch().maxBytes()));
       registry.register(
           ShareAcknowledge.Request.class,
           new ShareAcknowledgeHandler(partitions, cluster, shares.sharePartitions(), sessions));

@@ -7,13 +7,13 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InitialTopic;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.controller.ControllerRequestHandlerContext;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
 import io.castellan.server.kafka.handler.produce.ProduceAppender;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metrics.BrokerState;
 import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
@@ -76,7 +76,7 @@ public final class KafkaBroker implements AutoCloseable {
 
   private @Nullable BrokerListenerManager listeners;
   private @Nullable BrokerLifecycle lifecycle;
-  private @Nullable MetricsSource metrics;
+  private @Nullable BrokerMetricsPublisher monitoring;
 
   private KafkaBroker(BrokerConfig config, BrokerResourceManager runtime) {
     this.config = config;
@@ -137,6 +137,8 @@ public final class KafkaBroker implements AutoCloseable {
     // Parse the request limits first, so that an invalid limit fails startup immediately and not
     // later, while a component is starting or a request is being handled.
     KafkaRequestResourceLimits unused = KafkaRequestResourceLimits.get();
+    BrokerMetricsPublisher monitoring = new BrokerMetricsPublisher(config, runtime);
+    this.monitoring = monitoring;
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
 
@@ -149,6 +151,7 @@ public final class KafkaBroker implements AutoCloseable {
     BrokerNetworkLayer network =
         serving.add(new BrokerNetworkLayer(config, eventLoops, codecs, security, clock));
     listeners = network.listeners();
+    monitoring.start(eventLoops);
 
     // Open the ZooKeeper session, and read the broker ID, cluster ID and dynamic config. The
     // dynamic listeners are bound before log recovery, so that a port that is in use is reported
@@ -164,6 +167,7 @@ public final class KafkaBroker implements AutoCloseable {
     await(settings.load(lifecycle.zkStores().entityAdmin()));
 
     // Recover the logs and set up replication.
+    monitoring.setState(BrokerState.RECOVERY);
     ReplicationComponentFactory replication =
         new ReplicationComponentFactory(config, lifecycle, network.interBroker());
     BrokerStorageLayer storage =
@@ -188,8 +192,6 @@ public final class KafkaBroker implements AutoCloseable {
             storage.partitions());
 
     // Register the request handlers.
-    BrokerMetricsPublisher monitoring = new BrokerMetricsPublisher(config, runtime);
-    BrokerTopicStats topicStats = monitoring.topicStats();
     HostedPartitionRegistry partitions = storage.partitions();
     BooleanSupplier verifiesPartitions =
         () -> TransactionSettings.verifiesPartitions(settings.effective());
@@ -197,12 +199,10 @@ public final class KafkaBroker implements AutoCloseable {
     apis.serveMetadata();
     apis.serveQuorum(quorum);
     apis.serveProduce(
-        partitions,
-        new ProduceAppender(coordinators.txnPartitionVerifier(), verifiesPartitions),
-        topicStats);
-    apis.serveLogs(storage, replication.throttle("leader"), reads, topicStats, clock);
+        partitions, new ProduceAppender(coordinators.txnPartitionVerifier(), verifiesPartitions));
+    apis.serveLogs(storage, replication.throttle("leader"), reads, clock);
     apis.serveGroups(coordinators.groups().shards(), clock);
-    apis.serveShareGroups(coordinators, partitions, topicStats);
+    apis.serveShareGroups(coordinators, partitions);
     apis.serveTransactions(coordinators, partitions, verifiesPartitions, clock);
     apis.serveAdmin(listenerReconfigurer);
     apis.serveSecurity(acls, security.tokens());
@@ -234,9 +234,18 @@ public final class KafkaBroker implements AutoCloseable {
       new InitialTopicCreator(config, lifecycle).createAll(initialTopics);
     }
 
-    // Start monitoring, and only then begin to serve clients.
-    metrics = monitoring.start(network, lifecycle, storage, coordinators);
-    serving.add(() -> shutDownUnlessKilled(replication));
+    // Publish the metrics, and only then begin to serve clients.
+    monitoring.addComponents(network, lifecycle, storage, replication, coordinators);
+    serving.add(
+        () -> {
+          monitoring.setState(BrokerState.PENDING_CONTROLLED_SHUTDOWN);
+          try {
+            shutDownUnlessKilled(replication);
+          } finally {
+            monitoring.setState(BrokerState.SHUTTING_DOWN);
+          }
+        });
+    monitoring.setState(BrokerState.RUNNING);
     network.open(maintenanceLane);
     log.info(
         "broker started id={} cluster={} ms={}",
@@ -353,7 +362,7 @@ public final class KafkaBroker implements AutoCloseable {
 
   /** Returns the broker's metrics. */
   public MetricsSource metrics() {
-    return Objects.requireNonNull(metrics, "The broker has not started");
+    return Objects.requireNonNull(monitoring, "The broker has not started");
   }
 
   private BrokerListenerManager listeners() {
@@ -382,7 +391,7 @@ public final class KafkaBroker implements AutoCloseable {
 
   /** Returns whether the broker's ZooKeeper session is connected. Callable from any thread. */
   public boolean isConnectedToZooKeeper() {
-    return lifecycle != null && lifecycle.sessionStats().state().equals("CONNECTED");
+    return lifecycle != null && lifecycle.isConnectedToZooKeeper();
   }
 
   /** Hands over leadership, stops serving, leaves the cluster and closes the logs. */

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionReplicationContext;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
@@ -16,6 +17,7 @@ import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -66,6 +68,12 @@ final class ReplicationComponentFactory implements AutoCloseable {
             (brokerId, loop) ->
                 interBroker.connect(metadataCache.image().broker(brokerId), loop, clientConfig),
             lifecycle.controllerClient()::brokerEpoch);
+  }
+
+  /** Declares the metrics of the replica fetchers, ISR changes and leader elections. */
+  void declareMetrics(MetricRegistry registry, HostedPartitionRegistry partitions) {
+    fetchers.declareMetrics(registry, partitions);
+    stats.declareMetrics(registry);
   }
 
   /** Applies a dynamic change to {@code num.replica.fetchers}. */

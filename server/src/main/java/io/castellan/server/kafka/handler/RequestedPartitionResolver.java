@@ -2,6 +2,7 @@ package io.castellan.server.kafka.handler;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.partition.BrokerTopicMetrics;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import java.util.List;
@@ -60,10 +61,18 @@ public final class RequestedPartitionResolver {
             : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }
 
+  /** Returns the traffic counters that a request for this topic updates. */
+  public BrokerTopicMetrics metrics(@Nullable String topic) {
+    return registry.topicStats().topic(topic);
+  }
+
   /** Reports that one of a partition's files could not be read. */
   public void onUnreadable(String topic, int partition) {
     HostedPartitionHandle found = registry.find(topic, partition);
     if (found != null) {
+      if (!found.partition().isOffline()) {
+        metrics(topic).onFetchFailed();
+      }
       found.onReadFailure();
     }
   }

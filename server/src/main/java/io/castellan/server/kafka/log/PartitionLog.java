@@ -863,7 +863,9 @@ public final class PartitionLog {
   /** Fsyncs everything that has been appended. May block for a long time. */
   public void flush() {
     prepareForChange();
+    long startNanos = System.nanoTime();
     flusher.flush(segments.array(), offsets.logEndOffset);
+    owner.onFlushed(System.nanoTime() - startNanos);
   }
 
   /**

@@ -43,4 +43,7 @@ public interface PartitionLogEventListener {
 
   /** Reports that missing files were recreated. The listener must not call back into the log. */
   void onRepaired();
+
+  /** Reports how long an fsync of the whole log took. */
+  default void onFlushed(long elapsedNanos) {}
 }

@@ -21,6 +21,8 @@ import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.UuidGenerator;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
@@ -204,9 +206,24 @@ public final class BrokerLifecycle implements AutoCloseable {
     return replicationStats;
   }
 
-  /** Returns the ZooKeeper session counters. */
-  public BrokerZkSessionStats sessionStats() {
-    return sessionStats;
+  /** Returns whether the ZooKeeper session is connected. Thread-safe. */
+  public boolean isConnectedToZooKeeper() {
+    return sessionStats.isConnected();
+  }
+
+  /** Declares the metrics of the ZooKeeper session and of the controller's event queue. */
+  public void declareMetrics(MetricRegistry registry) {
+    sessionStats.declareMetrics(registry);
+    registry.histogram(
+        new MBeanType("kafka.server", "ZooKeeperClientMetrics")
+            .metric(
+                "ZooKeeperRequestLatencyMs",
+                "Time from submitting a ZooKeeper request until its response, in milliseconds"),
+        zk.latencyMicros());
+    registry.gauge(
+        new MBeanType("kafka.controller", "ControllerEventManager")
+            .metric("EventQueueSize", "Tasks that wait for the controller thread"),
+        lane::depth);
   }
 
   /**

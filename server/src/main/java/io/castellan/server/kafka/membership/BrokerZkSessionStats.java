@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.membership;
 
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
@@ -9,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
  * Statistics of the broker's ZooKeeper session. Updated on the controller lane and readable from
  * any thread.
  */
-public final class BrokerZkSessionStats {
+final class BrokerZkSessionStats {
   private final LongAdder connects = new LongAdder();
   private final LongAdder disconnects = new LongAdder();
   private final LongAdder expiries = new LongAdder();
@@ -59,26 +62,35 @@ public final class BrokerZkSessionStats {
     };
   }
 
-  /** Returns the session state under Apache Kafka's name for it. */
-  public String state() {
-    return state;
+  boolean isConnected() {
+    return state.equals("CONNECTED");
   }
 
-  /** Returns the number of connects, including reconnects. */
-  public long connects() {
-    return connects.sum();
-  }
-
-  public long disconnects() {
-    return disconnects.sum();
-  }
-
-  /** Returns the number of session expirations, each of which made the broker register again. */
-  public long expiries() {
-    return expiries.sum();
-  }
-
-  public long authFailures() {
-    return authFailures.sum();
+  void declareMetrics(MetricRegistry registry) {
+    MBeanType type = new MBeanType("kafka.server", "SessionExpireListener");
+    registry.gauge(
+        type.metric("SessionState", "CONNECTED, CONNECTING or AUTH_FAILED").jmxOnly(), () -> state);
+    registry.gauge(
+        MetricDescriptor.of(
+            "castellan_zookeeper_connected", "1 if the broker is connected to ZooKeeper"),
+        () -> isConnected() ? 1 : 0);
+    registry.counter(
+        type.metric("ZooKeeperSyncConnectsPerSec", "Connections established to ZooKeeper"),
+        "syncconnects",
+        connects::sum);
+    registry.counter(
+        type.metric("ZooKeeperDisconnectsPerSec", "Disconnects from ZooKeeper"),
+        "disconnects",
+        disconnects::sum);
+    registry.counter(
+        type.metric(
+            "ZooKeeperExpiresPerSec",
+            "ZooKeeper session expirations, after which the broker registers again"),
+        "expires",
+        expiries::sum);
+    registry.counter(
+        type.metric("ZooKeeperAuthFailuresPerSec", "ZooKeeper authentication failures"),
+        "authfailures",
+        authFailures::sum);
   }
 }

@@ -1,8 +1,15 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
-import io.castellan.server.metrics.PrometheusTextWriter;
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricType;
+import io.castellan.server.metrics.MetricsSnapshot;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -10,15 +17,26 @@ import java.util.TreeMap;
  * Exports the metrics that clients have pushed (KIP-714) to Prometheus, under their OpenTelemetry
  * names.
  */
-final class ClientTelemetryExporter {
+public final class ClientTelemetryExporter {
 
   private ClientTelemetryExporter() {}
 
-  static void addTo(PrometheusTextWriter text, ClientTelemetryManager telemetry) {
+  /** Declares the metrics that clients push, and the number of data points that were dropped. */
+  public static void declare(MetricRegistry registry, ClientTelemetryManager telemetry) {
+    registry.collector(() -> collect(telemetry));
+    registry.counter(
+        MetricDescriptor.of(
+            "castellan_client_telemetry_dropped_total",
+            "Client data points dropped because a telemetry limit was reached"),
+        "",
+        telemetry::droppedCount);
+  }
+
+  private static List<MetricsSnapshot.Family> collect(ClientTelemetryManager telemetry) {
     // Samples are keyed by Prometheus metric name and label set to remove duplicates, because
     // different client names or labels can become equal once sanitized.
-    Map<String, Map<String, Double>> gauges = new TreeMap<>();
-    Map<String, Map<String, Double>> counters = new TreeMap<>();
+    Map<String, Map<Labels, Double>> gauges = new TreeMap<>();
+    Map<String, Map<Labels, Double>> counters = new TreeMap<>();
     telemetry.forEachSample(
         (id, name, labels, isCounter, value) -> {
           // A duplicate or reserved label would make Prometheus reject the whole scrape.
@@ -29,34 +47,36 @@ final class ClientTelemetryExporter {
           // Prometheus treats an empty value as no label.
           uniqueLabels.values().removeIf(String::isEmpty);
 
-          StringBuilder labelText = new StringBuilder();
+          List<String> namesAndValues = new ArrayList<>();
           uniqueLabels.forEach(
-              (key, labelValue) -> labelText.append(PrometheusTextWriter.label(key, labelValue)));
+              (key, labelValue) -> Collections.addAll(namesAndValues, key, labelValue));
           (isCounter ? counters : gauges)
               .computeIfAbsent(
                   withClientPrefix(sanitize(name)) + (isCounter ? "_total" : ""),
                   n -> new LinkedHashMap<>())
-              .putIfAbsent(labelText.toString(), value);
+              .putIfAbsent(new Labels(namesAndValues), value);
         });
     for (String name : counters.keySet()) {
       // A client's gauge "x.total" and counter "x" would both be exported as "x_total". Prometheus
       // allows only one type per metric name, so rename the gauge.
-      Map<String, Double> clashing = gauges.remove(name);
+      Map<Labels, Double> clashing = gauges.remove(name);
       if (clashing != null) {
         clashing.forEach(
             gauges.computeIfAbsent(name + "_gauge", n -> new LinkedHashMap<>())::putIfAbsent);
       }
     }
-    gauges.forEach(
-        (name, samples) ->
-            text.gauge(name, "Metric reported by a client", out -> samples.forEach(out::accept)));
-    counters.forEach(
-        (name, samples) ->
-            text.counter(name, "Metric reported by a client", out -> samples.forEach(out::accept)));
-    text.counter(
-        "castellan_client_telemetry_dropped_total",
-        "Client data points dropped because a telemetry limit was reached",
-        out -> out.accept("", (double) telemetry.droppedCount()));
+    List<MetricsSnapshot.Family> families = new ArrayList<>();
+    gauges.forEach((name, values) -> families.add(family(name, MetricType.GAUGE, values)));
+    counters.forEach((name, values) -> families.add(family(name, MetricType.COUNTER, values)));
+    return families;
+  }
+
+  private static MetricsSnapshot.Family family(
+      String name, MetricType type, Map<Labels, Double> values) {
+    List<MetricsSnapshot.Sample> samples = new ArrayList<>();
+    values.forEach((labels, value) -> samples.add(new MetricsSnapshot.Sample(labels, value)));
+    return new MetricsSnapshot.Family(
+        MetricDescriptor.of(name, "Metric reported by a client"), type, samples);
   }
 
   /**

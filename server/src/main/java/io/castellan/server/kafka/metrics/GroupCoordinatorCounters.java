@@ -1,6 +1,8 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.group.GroupMetricsListener;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricSet;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -33,23 +35,21 @@ public final class GroupCoordinatorCounters implements GroupMetricsListener {
     rebalances.increment();
   }
 
-  /** Returns the number of offsets committed. */
-  public long committed() {
-    return committed.sum();
-  }
-
-  /** Returns the number of offsets that expired. */
-  public long expired() {
-    return expired.sum();
-  }
-
-  /** Returns the number of offsets deleted by admin requests. */
-  public long deleted() {
-    return deleted.sum();
-  }
-
-  /** Returns the number of completed rebalances of classic groups. */
-  public long rebalances() {
-    return rebalances.sum();
+  /** Declares the counters as attributes of the group coordinator's MBean. */
+  public static void declare(MetricSet<GroupCoordinatorCounters> set, MBeanType type) {
+    set.counter(
+        type.attribute("offset-commit-count", "Offsets committed"), "", c -> c.committed.sum());
+    set.counter(
+        type.attribute("offset-expiration-count", "Offsets that expired"),
+        "",
+        c -> c.expired.sum());
+    set.counter(
+        type.attribute("offset-deletion-count", "Offsets deleted by admin requests"),
+        "",
+        c -> c.deleted.sum());
+    set.counter(
+        type.attribute("group-completed-rebalance-count", "Completed rebalances of classic groups"),
+        "",
+        c -> c.rebalances.sum());
   }
 }

@@ -1,16 +1,10 @@
 /**
- * The broker's metrics in the Prometheus text format: clients, traffic, logs, replication and the
- * log cleaner.
+ * The broker metrics that no single component owns: the broker's state, the controller's view of
+ * the cluster, consumer lag and the metrics that clients push.
  *
- * <p>The names are those that common exporters give to Apache Kafka's MBeans, so existing
- * dashboards work. For example, {@code kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec}
- * becomes {@code kafka_server_brokertopicmetrics_bytesin_total}.
- *
- * <p>Traffic is exported as counters rather than rates, because a rate computed from two scrapes is
- * more informative than one smoothed by the server.
- *
- * <p>The request path has no per-topic counters. Partition metrics are read from the logs at scrape
- * time.
+ * <p>All other metrics are declared beside what they measure, in methods named {@code
+ * declareMetrics} or in classes whose names end in {@code Metrics}. Each has the MBean name and the
+ * meaning that it has in Apache Kafka, so that existing dashboards and alerts work.
  */
 @NullMarked
 package io.castellan.server.kafka.metrics;

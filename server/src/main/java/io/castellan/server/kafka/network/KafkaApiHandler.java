@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.network;
 
+import io.castellan.server.metrics.MetricRegistry;
+
 /**
  * Handles the requests of one Kafka API. One instance serves all connections, so it holds no
  * per-request state. It is called on the connection's event loop and must not block. It may respond
@@ -19,4 +21,7 @@ public interface KafkaApiHandler<Q extends Record, R extends Record> {
    * @param responder must be completed exactly once
    */
   void handle(RequestContext context, Q request, KafkaRequestResponder<R> responder);
+
+  /** Declares the metrics that this handler keeps in addition to those of every API. */
+  default void declareMetrics(MetricRegistry metrics) {}
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -22,23 +23,15 @@ public final class KafkaApiHandlerRegistry {
    *
    * @param minVersion the lowest served version, inclusive
    * @param maxVersion the highest served version, inclusive
-   * @param counts the number of requests per version
-   * @param latencies the request latencies
    */
   public record ServedApi(
       KafkaApiHandlerBinding<?, ?> binding,
       short minVersion,
       short maxVersion,
-      RequestCountsByVersion counts,
-      KafkaApiLatencyStats latencies) {
+      RequestMetrics metrics) {
 
     public ApiKey api() {
       return binding.api();
-    }
-
-    /** Returns the number of requests received with a supported version. */
-    public long count(int version) {
-      return counts.get(version);
     }
 
     /** Returns whether the version is supported. */
@@ -75,12 +68,7 @@ public final class KafkaApiHandlerRegistry {
               api, maxVersion, api.minVersion(), api.maxVersion()));
     }
     ServedApi served =
-        new ServedApi(
-            binding,
-            api.minVersion(),
-            (short) maxVersion,
-            new RequestCountsByVersion(api.minVersion(), maxVersion),
-            new KafkaApiLatencyStats());
+        new ServedApi(binding, api.minVersion(), (short) maxVersion, new RequestMetrics(api));
     if (table.putIfAbsent(api, served) != null) {
       throw new IllegalArgumentException(api + " already has a handler");
     }
@@ -112,5 +100,11 @@ public final class KafkaApiHandlerRegistry {
   /** Returns all registered APIs in ascending key order. */
   public Collection<ServedApi> servedApis() {
     return Collections.unmodifiableCollection(table.values());
+  }
+
+  /** Declares the metrics of every API and its handler. Call after all handlers are registered. */
+  public void declareMetrics(MetricRegistry registry) {
+    RequestMetrics.declare(registry, servedApis().stream().map(ServedApi::metrics).toList());
+    servedApis().forEach(served -> served.binding().handler().declareMetrics(registry));
   }
 }

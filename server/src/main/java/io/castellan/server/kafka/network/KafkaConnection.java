@@ -85,6 +85,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
   private final StartupGate startupGate;
   private final HalfClosedConnectionRebalanceTimeout rebalanceTimer;
+  private final SocketServerMetrics.Processor socketMetrics;
   private boolean inputDrained;
 
   /**
@@ -98,7 +99,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final ConnectionMuteRefCount pauses;
   private boolean waitingForProduceMemory;
   private boolean sentOtherRequest;
-  private ClientConnectionCounts.@Nullable CountKey countKey;
+  private SocketServerMetrics.@Nullable CountKey countKey;
 
   KafkaConnection(
       KafkaApiHandlerRegistry handlers,
@@ -124,6 +125,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     this.startupGate = listenerContext.startupGate();
     this.requestTimeMeter = new RequestQuotaUsageTimer(listenerContext.quotas());
     this.pauses = new ConnectionMuteRefCount(responses);
+    this.socketMetrics = listenerContext.metrics().processor(identity().listenerName(), eventLoop);
+    socketMetrics.opened.increment();
+    authenticator.onAuthenticated(socketMetrics.authenticated::increment);
     this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
   }
 
@@ -160,6 +164,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     requestTimeMeter.begin();
     RequestHeader header;
     int frameStart = frame.readerIndex();
+    socketMetrics.incomingBytes.add(Integer.BYTES + frame.readableBytes());
     try {
       header = RequestHeader.read(frame, lastClientId);
     } catch (DecodeException malformed) {
@@ -186,8 +191,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
     KafkaApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
     if (served != null && served.serves(header.apiVersion())) {
-      served.counts().increment(header.apiVersion());
-      dispatch(ctx, served.binding(), served.latencies(), header, frame);
+      dispatch(ctx, served.binding(), served.metrics(), header, frame);
       return;
     }
     frame.release();
@@ -223,7 +227,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private <Q extends Record, R extends Record> void dispatch(
       ChannelHandlerContext ctx,
       KafkaApiHandlerBinding<Q, R> binding,
-      KafkaApiLatencyStats latencies,
+      RequestMetrics apiMetrics,
       RequestHeader header,
       ByteBuf frame) {
     int requestBytes = frame.readableBytes();
@@ -269,13 +273,16 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     OneShotResponseHandle responseSlot =
         responses.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
     rebalanceTimer.onRequest(ctx.channel(), header, request, responseSlot);
+    RequestMetrics.Requests requestMetrics = apiMetrics.forRequest(request);
+    requestMetrics.onRequest(header.apiVersion());
     KafkaConnectionResponder<R> responder =
         new KafkaConnectionResponder<>(
             context,
             codec,
             ctx.alloc(),
             responseSlot,
-            latencies.summaryFor(request),
+            requestMetrics,
+            socketMetrics,
             ms -> throttleChannel(ctx, context.throttledBy(), ms));
     try {
       binding.handler().handle(context, request, responder);
@@ -316,7 +323,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       ClientSoftwareNameAndVersion software = ClientSoftwareNameAndVersion.of(header, request);
       if (countKey == null || !countKey.software().equals(software)) {
         untrackClient();
-        countKey = listenerContext.clients().increment(identity().listenerName(), software);
+        countKey = listenerContext.metrics().increment(socketMetrics, software);
       }
     }
     if (sentOtherRequest || api == ApiKey.API_VERSIONS) {
@@ -338,7 +345,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   private void untrackClient() {
     if (countKey != null) {
-      listenerContext.clients().decrement(countKey);
+      listenerContext.metrics().decrement(countKey);
       countKey = null;
     }
   }
@@ -455,6 +462,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       startupQueue.release();
     }
     untrackClient();
+    socketMetrics.closed.increment();
+    if (authenticator.hasFailed()) {
+      socketMetrics.authenticationFailures.increment();
+    }
     responses.onInactive();
     authenticator.close();
     closeHooks.onClosed();

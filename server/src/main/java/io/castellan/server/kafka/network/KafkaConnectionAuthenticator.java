@@ -47,6 +47,7 @@ public final class KafkaConnectionAuthenticator {
   private String claimedUser = "";
   private boolean reauthenticating;
   private boolean tokenAuthenticated;
+  private Runnable onAuthenticated = () -> {};
   private long expiresMs = Long.MAX_VALUE;
 
   /**
@@ -78,6 +79,28 @@ public final class KafkaConnectionAuthenticator {
    */
   void onUnmappedCertificate() {
     state = State.FAILED;
+  }
+
+  /** Completes authentication after a successful TLS handshake, unless SASL follows. */
+  void onTlsEstablished() {
+    if (state == State.COMPLETE) {
+      onAuthenticated.run();
+    }
+  }
+
+  /** Fails authentication because the TLS handshake has failed. */
+  void onTlsFailure() {
+    state = State.FAILED;
+  }
+
+  /** Sets what to run when the client first authenticates with TLS or SASL. */
+  void onAuthenticated(Runnable action) {
+    onAuthenticated = action;
+  }
+
+  /** Returns whether the client tried to authenticate and failed. */
+  boolean hasFailed() {
+    return state == State.FAILED;
   }
 
   /** Returns why the request is not allowed in the current state, or null if it is allowed. */
@@ -237,6 +260,9 @@ public final class KafkaConnectionAuthenticator {
     close();
     identity = identity.withPrincipal(principal);
     state = State.COMPLETE;
+    if (!reauthenticating) {
+      onAuthenticated.run();
+    }
   }
 
   /** Returns whether the client is authenticated. */

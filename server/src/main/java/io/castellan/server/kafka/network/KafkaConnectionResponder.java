@@ -5,7 +5,6 @@ import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.quota.ClientQuotaType;
-import io.castellan.server.metrics.ConcurrentSummaryMetric;
 import io.castellan.server.net.OneShotResponseHandle;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,7 +24,8 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaRequestRe
   private final Codec<R> codec;
   private final ByteBufAllocator allocator;
   private final OneShotResponseHandle responseSlot;
-  private final ConcurrentSummaryMetric latency;
+  private final RequestMetrics.Requests metrics;
+  private final SocketServerMetrics.Processor socketMetrics;
   private final IntConsumer throttler;
   private final long startNanos = System.nanoTime();
   private final AtomicBoolean completed = new AtomicBoolean();
@@ -33,7 +33,6 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaRequestRe
   /**
    * Creates the responder for one request.
    *
-   * @param latency records the request latency
    * @param throttler throttles the client for the given milliseconds; called on any thread
    */
   KafkaConnectionResponder(
@@ -41,9 +40,11 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaRequestRe
       Codec<R> codec,
       ByteBufAllocator allocator,
       OneShotResponseHandle responseSlot,
-      ConcurrentSummaryMetric latency,
+      RequestMetrics.Requests metrics,
+      SocketServerMetrics.Processor socketMetrics,
       IntConsumer throttler) {
-    this.latency = latency;
+    this.socketMetrics = socketMetrics;
+    this.metrics = metrics;
     this.throttler = throttler;
     this.context = context;
     this.codec = codec;
@@ -84,6 +85,10 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaRequestRe
           encodeFailure);
       complete(responseSlot::close);
       return;
+    }
+    if (!completed.get()) {
+      metrics.onResponse(response, context.version());
+      socketMetrics.outgoingBytes.add(frame.sizeInBytes());
     }
     if (!complete(() -> sender.accept(frame))) {
       frame.release();
@@ -157,7 +162,7 @@ final class KafkaConnectionResponder<R extends Record> implements KafkaRequestRe
     if (!completed.compareAndSet(false, true)) {
       return false;
     }
-    latency.add(KafkaApiLatencyStats.micros(System.nanoTime() - startNanos));
+    metrics.onCompleted(System.nanoTime() - startNanos);
     context.releaseFrame();
     completion.run();
     int throttleMs = context.throttleMs();

@@ -13,6 +13,7 @@ import io.castellan.server.net.ServerSocketListener;
 import io.castellan.server.net.TcpCorkHandler;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
+import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
@@ -93,6 +94,10 @@ public final class KafkaListener implements AutoCloseable {
                 }
               });
       bound.set(listener);
+      // Create the counters now, so that a listener without connections reports zeros.
+      for (EventExecutor loop : transport.eventLoops()) {
+        listenerContext.metrics().processor(config.name(), loop);
+      }
       return new KafkaListener(config, listener, connectionQuotas, acceptGate);
     } catch (IOException e) {
       connectionQuotas.remove(acceptGate);

@@ -49,10 +49,13 @@ public record ListenerAuthConfig(
             authenticator.onUnmappedCertificate();
           }
         }
+        authenticator.onTlsEstablished();
       }
 
       @Override
-      public void onFailure() {}
+      public void onFailure() {
+        authenticator.onTlsFailure();
+      }
     };
   }
 }

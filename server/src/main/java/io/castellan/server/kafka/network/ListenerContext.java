@@ -9,7 +9,7 @@ import io.castellan.server.kafka.quota.ClientQuotaManager;
  * @param connectionQuotas limits the number of connections
  * @param produceLimiter limits queued Produce requests
  * @param partialFrames limits the memory of partially received requests
- * @param clients counts connections by client software
+ * @param metrics counts connections and their traffic
  * @param advertisedChecker detects unreachable advertised listeners
  * @param startupGate delays client requests until the broker is ready
  */
@@ -17,7 +17,7 @@ public record ListenerContext(
     ConnectionQuotas connectionQuotas,
     QueuedProduceRequestLimiter produceLimiter,
     UnfinishedFrames partialFrames,
-    ClientConnectionCounts clients,
+    SocketServerMetrics metrics,
     AdvertisedListenerChecker advertisedChecker,
     StartupGate startupGate,
     Authorizer authorizer,
@@ -39,7 +39,7 @@ public record ListenerContext(
         connectionQuotas,
         produceLimiter,
         partialFrames,
-        new ClientConnectionCounts(),
+        new SocketServerMetrics(),
         new AdvertisedListenerChecker(),
         StartupGate.alreadyOpen(),
         Authorizer.ALLOW_ALL,

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.network;
 
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -70,6 +72,23 @@ public final class QueuedProduceRequestLimiter {
     // Check the limits now, because the last Produce request may have been released just before
     // this task was added.
     runWaiters();
+  }
+
+  /** Declares the metrics of the queue that {@code queued.max.requests} limits. */
+  public void declareMetrics(MetricRegistry registry) {
+    registry.gauge(
+        new MBeanType("kafka.network", "RequestChannel")
+            .metric("RequestQueueSize", "Produce requests that wait to be written"),
+        requests::get);
+    MBeanType socketServer = new MBeanType("kafka.network", "SocketServer");
+    registry.gauge(
+        socketServer.metric(
+            "MemoryPoolUsed", "Bytes of the Produce requests that wait to be written"),
+        bytes::get);
+    registry.gauge(
+        socketServer.metric(
+            "MemoryPoolAvailable", "Bytes of Produce requests that can still be queued"),
+        () -> Math.max(0, maxBytes - bytes.get()));
   }
 
   private void runWaiters() {

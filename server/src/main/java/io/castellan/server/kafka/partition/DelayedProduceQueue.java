@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,10 @@ final class DelayedProduceQueue {
 
   private final Lane lane;
   private final ArrayDeque<Entry> waiting = new ArrayDeque<>();
+
+  /** The size of {@link #waiting}, for other threads. */
+  private final AtomicInteger size = new AtomicInteger();
+
   private @Nullable ScheduledTaskHandle timeoutTimer;
   private long timerDeadlineMs = Long.MAX_VALUE;
 
@@ -43,6 +48,7 @@ final class DelayedProduceQueue {
     lane.assertOwner();
     long deadlineMs = lane.clock().monotonicMs() + Math.max(0, timeoutMs);
     waiting.addLast(new Entry(requiredHighWatermark, deadlineMs, callback));
+    size.setOpaque(waiting.size());
     scheduleTimeout(deadlineMs);
   }
 
@@ -85,6 +91,7 @@ final class DelayedProduceQueue {
     Entry head;
     while ((head = waiting.peekFirst()) != null && head.requiredHighWatermark <= highWatermark) {
       waiting.pollFirst();
+      size.setOpaque(waiting.size());
       head.callback.accept(error);
     }
   }
@@ -93,13 +100,14 @@ final class DelayedProduceQueue {
   void failAll(ErrorCode error) {
     Entry head;
     while ((head = waiting.pollFirst()) != null) {
+      size.setOpaque(waiting.size());
       head.callback.accept(error);
     }
   }
 
-  /** Returns the number of delayed appends. */
+  /** Returns the number of delayed appends. Thread-safe. */
   int size() {
-    return waiting.size();
+    return size.getOpaque();
   }
 
   private void expire() {
@@ -117,6 +125,7 @@ final class DelayedProduceQueue {
         nextMs = Math.min(nextMs, entry.deadlineMs);
       }
     }
+    size.setOpaque(waiting.size());
     if (nextMs < Long.MAX_VALUE) {
       scheduleTimeout(nextMs);
     }

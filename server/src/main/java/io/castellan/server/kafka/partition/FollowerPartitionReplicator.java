@@ -38,6 +38,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsView {
 
   private volatile long leaderHighWatermark;
   private volatile boolean stopped;
+  private volatile boolean failed;
 
   FollowerPartitionReplicator(
       Partition partition,
@@ -64,6 +65,17 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsView {
   /** Returns true if the partition still follows this leader in this leader epoch. Thread-safe. */
   boolean isCurrent() {
     return !stopped;
+  }
+
+  /** Records that a replication step failed, and returns the action that retries it later. */
+  ReplicaFetcherAction onFailure() {
+    failed = true;
+    return BACK_OFF;
+  }
+
+  /** Returns true if a step has failed and no fetch has succeeded since. Thread-safe. */
+  boolean hasFailed() {
+    return failed;
   }
 
   int leader() {
@@ -163,10 +175,12 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsView {
             partition.topicPartition(),
             leader,
             result.message());
-        return BACK_OFF;
+        return onFailure();
       }
       partition.onReplicated(records.readableBytes());
-      stats.onReplicated(records.readableBytes());
+    }
+    if (failed) {
+      failed = false;
     }
     leaderHighWatermark = highWatermark;
     if (highWatermark > highWatermark()) {
@@ -201,7 +215,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsView {
           leader,
           end,
           logEndOffset());
-      return BACK_OFF;
+      return onFailure();
     }
     return nextAction();
   }

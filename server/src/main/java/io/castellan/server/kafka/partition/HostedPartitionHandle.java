@@ -82,6 +82,16 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
     return partition.lag();
   }
 
+  /** Returns true if this replica should follow its leader but cannot. */
+  public boolean hasReplicationFailed() {
+    return partition.hasReplicationFailed();
+  }
+
+  /** Returns the number of appends that wait for the followers. */
+  public int delayedProduceCount() {
+    return partition.delayedProduceCount();
+  }
+
   @Override
   public Lane lane() {
     return partition.lane();

@@ -16,6 +16,7 @@ public final class HostedPartitionRegistry {
   private final ConcurrentHashMap<String, ConcurrentHashMap<Integer, HostedPartitionHandle>>
       topics = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Uuid, String> topicNames = new ConcurrentHashMap<>();
+  private final BrokerTopicStats topicStats = new BrokerTopicStats();
   private volatile Runnable onChange = () -> {};
 
   /**
@@ -25,6 +26,11 @@ public final class HostedPartitionRegistry {
    */
   public void setChangeListener(Runnable listener) {
     onChange = listener;
+  }
+
+  /** Returns the traffic counters of the hosted topics. */
+  public BrokerTopicStats topicStats() {
+    return topicStats;
   }
 
   /** Returns a hosted partition, or null if this broker does not host it. */
@@ -64,6 +70,7 @@ public final class HostedPartitionRegistry {
         (topic, existing) -> {
           ConcurrentHashMap<Integer, HostedPartitionHandle> partitions =
               existing == null ? new ConcurrentHashMap<>() : existing;
+          topicStats.add(topic);
           partitions.put(key.partition(), partition);
           if (!topicId.isZero()) {
             topicNames.put(topicId, topic);
@@ -82,6 +89,7 @@ public final class HostedPartitionRegistry {
             return partitions;
           }
           topicNames.values().removeIf(topic::equals);
+          topicStats.remove(topic);
           return null;
         });
     onChange.run();

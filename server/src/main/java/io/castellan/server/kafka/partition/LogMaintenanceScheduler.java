@@ -379,7 +379,9 @@ public final class LogMaintenanceScheduler {
   public static void flush(Partition partition, PartitionLog sourceLog, SegmentFlushTask task) {
     StorageException[] failure = new StorageException[1];
     try {
+      long startNanos = System.nanoTime();
       task.run();
+      partition.onFlushed(System.nanoTime() - startNanos);
     } catch (StorageException e) {
       failure[0] = e;
     }

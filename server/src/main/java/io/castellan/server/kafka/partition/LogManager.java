@@ -10,6 +10,7 @@ import io.castellan.server.kafka.log.segment.OpenSegmentCache;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.metrics.ConcurrentSummaryMetric;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,6 +40,7 @@ public final class LogManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogManager.class);
 
   private final LogDirectories directories;
+  private final ConcurrentSummaryMetric flushMicros = new ConcurrentSummaryMetric();
   private final LaneGroup lanes;
   private final Clock clock;
   private final Executor diskExecutor;
@@ -103,6 +105,11 @@ public final class LogManager implements AutoCloseable {
 
   public LogDirectories directories() {
     return directories;
+  }
+
+  /** Returns the durations of log flushes. Thread-safe. */
+  ConcurrentSummaryMetric flushMicros() {
+    return flushMicros;
   }
 
   /** Returns the directory that holds a partition's log, or null if the partition was deleted. */

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogAppendResult;
@@ -11,8 +12,10 @@ import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +50,7 @@ public final class Partition {
   private final Lane lane;
   private final LogManager logManager;
   private final PartitionReplicationContext context;
+  private final BrokerTopicStats topicStats;
   private final StorageLane storage;
   private final PendingLogAppends staged = new PendingLogAppends();
   private volatile PartitionLog partitionLog;
@@ -61,6 +65,7 @@ public final class Partition {
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
   private volatile TopicConfig config;
   private final TopicIdPersistenceTracker topicIdState = new TopicIdPersistenceTracker();
+
   private volatile long readableBytes;
   private volatile long appendedBytes;
 
@@ -100,6 +105,7 @@ public final class Partition {
       LogDirectory directory,
       PartitionLog partitionLog,
       PartitionReplicationContext context,
+      BrokerTopicStats topicStats,
       Runnable reportToController) {
     this.topicPartition = partitionLog.topicPartition();
     this.brokerId = brokerId;
@@ -112,6 +118,7 @@ public final class Partition {
     this.logDirectory = directory.path();
     this.diskSpace = logManager.diskSpace(directory);
     this.context = context;
+    this.topicStats = topicStats;
     this.delayedProduces = new DelayedProduceQueue(lane);
     this.handle = new HostedPartitionHandle(this);
   }
@@ -199,6 +206,32 @@ public final class Partition {
 
   ReplicaDataLossHandler dataLossHandler() {
     return dataLossHandler;
+  }
+
+  private BrokerTopicMetrics topicMetrics() {
+    return topicStats.topic(topicPartition.topic());
+  }
+
+  /** Records how long an fsync of the log took. Thread-safe. */
+  void onFlushed(long elapsedNanos) {
+    logManager.flushMicros().add(TimeUnit.NANOSECONDS.toMicros(elapsedNanos));
+  }
+
+  /** Returns the number of appends that wait for the followers. Thread-safe. */
+  int delayedProduceCount() {
+    return delayedProduces.size();
+  }
+
+  /**
+   * Returns true if this broker should follow a leader but cannot, because of a storage error or
+   * because the leader's responses are unusable. Thread-safe.
+   */
+  boolean hasReplicationFailed() {
+    FollowerPartitionReplicator follower = replicator;
+    int leader = role.leader();
+    return follower != null
+        ? follower.hasFailed()
+        : isOffline() && leader >= 0 && leader != brokerId;
   }
 
   RateLimitedPartitionLogger logger() {
@@ -369,7 +402,7 @@ public final class Partition {
       return new ReplicaFetcherAction.Stop();
     }
     if (diskSpace.isFull(lane.clock())) {
-      return new ReplicaFetcherAction.BackOff();
+      return follower.onFailure();
     }
     long highWatermark = partitionLog.highWatermark();
     ReplicaFetcherAction next;
@@ -377,7 +410,7 @@ public final class Partition {
       next = step.apply(follower);
     } catch (StorageException e) {
       onFailure(e);
-      return e.isRetriable() ? new ReplicaFetcherAction.BackOff() : new ReplicaFetcherAction.Stop();
+      return e.isRetriable() ? follower.onFailure() : new ReplicaFetcherAction.Stop();
     }
     if (partitionLog.highWatermark() > highWatermark) {
       readableBytes = appendedBytes;
@@ -389,6 +422,7 @@ public final class Partition {
   /** Records that bytes fetched from the leader were written. */
   void onReplicated(int bytes) {
     diskSpace.onWritten();
+    topicMetrics().onReplicated(bytes);
     long previous = appendedBytes;
     appendedBytes = previous + bytes;
   }
@@ -415,11 +449,11 @@ public final class Partition {
     PartitionRole.Rejection rejection =
         current.checkAppend(append, brokerId, partitionLog.config().minInsyncReplicas());
     if (rejection != null) {
-      append.onComplete().accept(rejected(rejection.error(), rejection.message()));
+      reject(append, rejected(rejection.error(), rejection.message()));
       return;
     }
     if (diskSpace.isFull(lane.clock())) {
-      append.onComplete().accept(rejected(ErrorCode.KAFKA_STORAGE_ERROR, DISK_FULL_MESSAGE));
+      reject(append, rejected(ErrorCode.KAFKA_STORAGE_ERROR, DISK_FULL_MESSAGE));
       return;
     }
     LogAppendResult result;
@@ -437,11 +471,11 @@ public final class Partition {
           e.isRetriable() ? takeUnwrittenAppends() : staged.takeAll();
       String reason = onFailure(e);
       fail(unwritten, reason);
-      append.onComplete().accept(rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason));
+      reject(append, rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason));
       return;
     }
     if (!result.isAppended()) {
-      append.onComplete().accept(result);
+      reject(append, result);
       return;
     }
     if (staged.isEmpty() && !highWatermarkUpdatePending) {
@@ -505,6 +539,7 @@ public final class Partition {
       }
     }
     appendedBytes = bytes;
+    recordAppends(written);
     advanceHighWatermark();
     for (PendingLogAppends.Entry entry : written) {
       completeOrDelay(entry.append(), entry.result());
@@ -566,7 +601,29 @@ public final class Partition {
 
   private void fail(List<PendingLogAppends.Entry> unwritten, String reason) {
     LogAppendResult result = rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason);
-    unwritten.forEach(entry -> entry.append().onComplete().accept(result));
+    unwritten.forEach(entry -> reject(entry.append(), result));
+  }
+
+  private void reject(PartitionAppendRequest append, LogAppendResult result) {
+    topicMetrics().onAppendRejected(result.error(), append.records().readableBytes());
+    append.onComplete().accept(result);
+  }
+
+  private void recordAppends(List<PendingLogAppends.Entry> written) {
+    long records = 0;
+    long bytes = 0;
+    long convertedRecords = 0;
+    for (int i = 0; i < written.size(); i++) {
+      LogAppendResult result = written.get(i).result();
+      ByteBuf batches = written.get(i).append().records();
+      long count = result.lastOffset() - result.firstOffset() + 1;
+      records += count;
+      bytes += batches.readableBytes();
+      if (batches.getByte(batches.readerIndex() + RecordBatch.MAGIC_OFFSET) < RecordBatch.MAGIC) {
+        convertedRecords += count;
+      }
+    }
+    topicMetrics().onAppended(written.size(), records, bytes, convertedRecords);
   }
 
   private void completeOrDelay(PartitionAppendRequest append, LogAppendResult result) {

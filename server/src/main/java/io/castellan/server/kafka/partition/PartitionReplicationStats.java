@@ -1,6 +1,9 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -9,7 +12,6 @@ public final class PartitionReplicationStats {
   private final LongAdder isrShrinks = new LongAdder();
   private final LongAdder isrExpansions = new LongAdder();
   private final LongAdder isrFailures = new LongAdder();
-  private final LongAdder bytesIn = new LongAdder();
   private final LongAdder committedRecordsLost = new LongAdder();
   private final LongAdder lossesPrevented = new LongAdder();
   private final ConcurrentSummaryMetric electionMicros = new ConcurrentSummaryMetric();
@@ -25,10 +27,6 @@ public final class PartitionReplicationStats {
 
   void onIsrFailure() {
     isrFailures.increment();
-  }
-
-  void onReplicated(int bytes) {
-    bytesIn.add(bytes);
   }
 
   void onCommittedRecordsLost(long records) {
@@ -66,26 +64,6 @@ public final class PartitionReplicationStats {
     return uncleanElections.sum();
   }
 
-  /** Returns the number of ISR shrinks by leaders on this broker. */
-  public long isrShrinks() {
-    return isrShrinks.sum();
-  }
-
-  /** Returns the number of ISR expansions by leaders on this broker. */
-  public long isrExpansions() {
-    return isrExpansions.sum();
-  }
-
-  /** Returns the number of ISR changes that were rejected or got no response. */
-  public long isrFailures() {
-    return isrFailures.sum();
-  }
-
-  /** Returns the bytes that followers on this broker have fetched from their leaders. */
-  public long bytesIn() {
-    return bytesIn.sum();
-  }
-
   /**
    * Returns how often a replica with possible data loss was kept from becoming leader or staying in
    * the ISR.
@@ -94,11 +72,45 @@ public final class PartitionReplicationStats {
     return lossesPrevented.sum();
   }
 
-  /**
-   * Returns the number of records below the high watermark that followers on this broker have
-   * truncated.
-   */
-  public long committedRecordsLost() {
-    return committedRecordsLost.sum();
+  /** Declares the ISR, leader election and data loss metrics. */
+  public void declareMetrics(MetricRegistry registry) {
+    MBeanType replicas = new MBeanType("kafka.server", "ReplicaManager");
+    registry.counter(
+        replicas.metric("IsrShrinksPerSec", "ISR shrinks by leaders on this broker"),
+        "shrinks",
+        isrShrinks::sum);
+    registry.counter(
+        replicas.metric("IsrExpandsPerSec", "ISR expansions by leaders on this broker"),
+        "expands",
+        isrExpansions::sum);
+    registry.counter(
+        replicas.metric(
+            "FailedIsrUpdatesPerSec", "ISR updates that were rejected or got no response"),
+        "failedUpdates",
+        isrFailures::sum);
+    MBeanType controller = new MBeanType("kafka.controller", "ControllerStats");
+    registry.timer(
+        controller.metric(
+            "LeaderElectionRateAndTimeMs",
+            "Time to elect a partition leader as controller, in milliseconds"),
+        electionMicros);
+    registry.counter(
+        controller.metric(
+            "UncleanLeaderElectionsPerSec",
+            "Unclean leader elections, which may have lost records"),
+        "elections",
+        uncleanElections::sum);
+    registry.counter(
+        MetricDescriptor.of(
+            "castellan_committed_records_lost_total",
+            "Committed records truncated on this broker after an unclean leader election"),
+        "",
+        committedRecordsLost::sum);
+    registry.counter(
+        MetricDescriptor.of(
+            "castellan_losses_prevented_total",
+            "Times that a replica with possible data loss was denied leadership or ISR membership"),
+        "",
+        lossesPrevented::sum);
   }
 }

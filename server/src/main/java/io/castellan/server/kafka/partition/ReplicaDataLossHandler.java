@@ -88,6 +88,11 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   @Override
+  public void onFlushed(long elapsedNanos) {
+    partition.onFlushed(elapsedNanos);
+  }
+
+  @Override
   public void onRepaired() {
     partition
         .lane()

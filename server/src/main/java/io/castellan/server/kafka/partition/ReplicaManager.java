@@ -199,6 +199,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         directory,
         partitionLog,
         replicationContext,
+        registry.topicStats(),
         this::reportToController);
   }
 

@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import javax.management.DynamicMBean;
+import javax.management.InstanceAlreadyExistsException;
 import javax.management.InstanceNotFoundException;
 import javax.management.JMException;
 import javax.management.MBeanServerFactory;
@@ -18,6 +19,7 @@ public final class MBeanRegistry {
   private static final Logger log = LoggerFactory.getLogger(MBeanRegistry.class);
 
   private final Set<ObjectName> registered = new LinkedHashSet<>();
+  private boolean loggedNameConflict;
 
   /**
    * Returns whether an MBean server exists, created by the {@code com.sun.management.jmxremote}
@@ -41,6 +43,14 @@ public final class MBeanRegistry {
     try {
       ManagementFactory.getPlatformMBeanServer().registerMBean(bean, name);
       registered.add(name);
+    } catch (InstanceAlreadyExistsException e) {
+      if (!loggedNameConflict) {
+        loggedNameConflict = true;
+        log.warn(
+            "Another server in this JVM has registered an MBean of the same name, so JMX shows that"
+                + " server's values; further conflicts are not logged name={}",
+            name);
+      }
     } catch (JMException e) {
       log.warn("Failed to register MBean name={}: {}", name, e.toString());
     }

@@ -1,6 +1,6 @@
 /**
  * JMX support shared by ZooKeeper and the broker: registration of MBeans with the platform MBean
- * server.
+ * server, and the export of a metric registry in the form of Apache Kafka's MBeans.
  *
  * <p>Creating the MBean server costs startup time and memory, and most servers are never queried.
  * It is therefore never created here; {@link

@@ -1,16 +1,19 @@
 package io.castellan.server.metrics.prometheus;
 
-import io.castellan.server.metrics.JvmMetrics;
+import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.MetricsSource;
-import io.castellan.server.metrics.PrometheusTextWriter;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Builds the response to a Prometheus scrape of the servers in this process. */
+/** Builds the response to a Prometheus scrape. */
 public final class PrometheusExposition {
   /** The content type of a scrape response. */
-  public static final String CONTENT_TYPE = PrometheusTextWriter.CONTENT_TYPE;
+  public static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+  private static final Logger log = LoggerFactory.getLogger(PrometheusExposition.class);
 
   /** Half of Prometheus's default scrape timeout. */
   private static final long READ_TIMEOUT_MS = 5_000;
@@ -22,16 +25,50 @@ public final class PrometheusExposition {
    * respond in time is left out. Blocks, so it must not be called on an event loop or a lane.
    */
   public static String scrape(List<MetricsSource> servers) {
-    List<CompletableFuture<String>> reads =
+    PrometheusFamilies families = read(servers);
+    JvmMetrics.addTo(families);
+    return families.toText();
+  }
+
+  /** Returns the values that {@link #scrape} would report for the servers, and blocks likewise. */
+  public static List<PrometheusSample> samples(List<MetricsSource> servers) {
+    return read(servers).samples();
+  }
+
+  /** Formats one server's metrics for its own endpoint, which does not export aliases. */
+  public static String format(MetricsSnapshot snapshot, boolean includeJvmMetrics) {
+    PrometheusFamilies families = new PrometheusFamilies();
+    new PrometheusConverter(families).add(snapshot);
+    if (includeJvmMetrics) {
+      JvmMetrics.addTo(families);
+    }
+    return families.toText();
+  }
+
+  private static PrometheusFamilies read(List<MetricsSource> servers) {
+    List<CompletableFuture<MetricsSnapshot>> reads =
         servers.stream()
             .map(
                 server ->
-                    server.read().completeOnTimeout("", READ_TIMEOUT_MS, TimeUnit.MILLISECONDS))
+                    server
+                        .read()
+                        .orTimeout(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                        .exceptionally(PrometheusExposition::onReadFailure))
             .toList();
-    StringBuilder text = new StringBuilder();
-    reads.forEach(read -> text.append(read.join()));
-    PrometheusTextWriter jvm = new PrometheusTextWriter();
-    JvmMetrics.addTo(jvm);
-    return text.append(jvm).toString();
+    PrometheusFamilies families = new PrometheusFamilies();
+    PrometheusConverter converter = new PrometheusConverter(families);
+    for (CompletableFuture<MetricsSnapshot> read : reads) {
+      MetricsSnapshot snapshot = read.join();
+      converter.add(snapshot);
+      converter.addAliases(snapshot);
+    }
+    return families;
+  }
+
+  private static MetricsSnapshot onReadFailure(Throwable cause) {
+    log.warn(
+        "Failed to read a server's metrics; they are missing from this scrape reason={}",
+        cause.toString());
+    return MetricsSnapshot.EMPTY;
   }
 }

@@ -6,8 +6,9 @@ import io.castellan.server.config.ZooMonitoring;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.MetricsSource;
-import io.castellan.server.metrics.PrometheusTextWriter;
+import io.castellan.server.metrics.prometheus.PrometheusEndpoint;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
@@ -36,7 +37,7 @@ public final class AdminServerAndMonitoringLauncher implements AutoCloseable {
   private final NettyTransport transport;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private @Nullable AdminServer adminServer;
-  private @Nullable ZkPrometheusEndpoint prometheus;
+  private @Nullable PrometheusEndpoint prometheus;
 
   /**
    * Creates the instance without starting any service.
@@ -98,9 +99,12 @@ public final class AdminServerAndMonitoringLauncher implements AutoCloseable {
     if (!monitoring.prometheus()) {
       return;
     }
-    ZkPrometheusEndpoint endpoint = new ZkPrometheusEndpoint(context, monitoring.jvmMetrics());
-    endpoint.listen(
-        transport, new InetSocketAddress(monitoring.prometheusHost(), monitoring.prometheusPort()));
+    PrometheusEndpoint endpoint =
+        new PrometheusEndpoint(
+            transport,
+            new InetSocketAddress(monitoring.prometheusHost(), monitoring.prometheusPort()),
+            metrics(),
+            monitoring.jvmMetrics());
     resources.add(endpoint);
     prometheus = endpoint;
     log.info("Started ZooKeeper Prometheus metrics endpoint address={}", endpoint.address());
@@ -126,12 +130,14 @@ public final class AdminServerAndMonitoringLauncher implements AutoCloseable {
   /** Returns the server's metrics. */
   public MetricsSource metrics() {
     return () -> {
-      CompletableFuture<String> text = new CompletableFuture<>();
+      CompletableFuture<MetricsSnapshot> snapshot = new CompletableFuture<>();
       context.query(
           context::readMetrics,
-          snapshot -> text.complete(new PrometheusTextWriter().add(snapshot).toString()),
-          () -> text.complete(""));
-      return text;
+          snapshot::complete,
+          () ->
+              snapshot.completeExceptionally(
+                  new IllegalStateException("Failed to read ZooKeeper's metrics")));
+      return snapshot;
     };
   }
 

@@ -1,7 +1,8 @@
 package io.castellan.server.zk.admin;
 
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricType;
 import io.castellan.server.metrics.MetricsSnapshot;
-import io.castellan.server.metrics.SummaryMetric;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 
 /**
@@ -20,34 +21,28 @@ final class MntrMetricsFlattener {
   private MntrMetricsFlattener() {}
 
   static void forEach(MetricsSnapshot reading, Sink sink) {
-    for (MetricsSnapshot.Value value : reading.values()) {
-      if (value instanceof MetricsSnapshot.GaugeValue gauge) {
-        sink.accept(gauge.name(), gauge.value().get());
-      } else if (value instanceof MetricsSnapshot.GaugeSetValue set) {
-        set.values().forEach((key, number) -> sink.accept(key + "_" + set.name(), number));
-      } else if (value instanceof MetricsSnapshot.CounterValue counter) {
-        sink.accept(counter.name(), counter.value());
-      } else if (value instanceof MetricsSnapshot.CounterSetValue set) {
-        set.values().forEach((key, number) -> sink.accept(key + "_" + set.name(), number));
-      } else if (value instanceof MetricsSnapshot.SummaryValue summary) {
-        flattenSummary(summary.name(), summary.detail(), summary.reading(), sink);
-      } else if (value instanceof MetricsSnapshot.SummarySetValue set) {
-        set.readings()
-            .forEach(
-                (key, summaryReading) ->
-                    flattenSummary(key + "_" + set.name(), set.detail(), summaryReading, sink));
+    for (MetricsSnapshot.Family family : reading.families()) {
+      for (MetricsSnapshot.Sample sample : family.samples()) {
+        String key = sample.labels().get(MetricRegistry.KEY_LABEL);
+        String name = key == null ? family.name() : key + "_" + family.name();
+        Object value = sample.value();
+        if (value instanceof SummaryMetricSnapshot summary) {
+          flattenSummary(name, family.type(), summary, sink);
+        } else {
+          sink.accept(name, (Number) value);
+        }
       }
     }
   }
 
   private static void flattenSummary(
-      String name, SummaryMetric.Detail detail, SummaryMetricSnapshot reading, Sink sink) {
+      String name, MetricType type, SummaryMetricSnapshot reading, Sink sink) {
     sink.accept("avg_" + name, reading.mean());
     sink.accept("min_" + name, reading.min());
     sink.accept("max_" + name, reading.max());
     sink.accept("cnt_" + name, reading.count());
     sink.accept("sum_" + name, reading.sum());
-    if (detail == SummaryMetric.Detail.ADVANCED) {
+    if (type == MetricType.ADVANCED_SUMMARY) {
       sink.accept("p50_" + name, reading.percentile(0.50));
       sink.accept("p95_" + name, reading.percentile(0.95));
       sink.accept("p99_" + name, reading.percentile(0.99));

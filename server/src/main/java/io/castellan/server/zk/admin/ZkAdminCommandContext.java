@@ -1,6 +1,7 @@
 package io.castellan.server.zk.admin;
 
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricType;
 import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.pipeline.ZkSnapshotScheduler;
@@ -110,12 +111,19 @@ public record ZkAdminCommandContext(
   /** Returns the metrics that apply to the server's current role. Call on the ensemble lane. */
   MetricsSnapshot readMetrics() {
     return new MetricsSnapshot(
-        metrics.registry().read().values().stream()
+        metrics.registry().read().families().stream()
             .filter(
-                value ->
-                    !(value instanceof MetricsSnapshot.GaugeValue)
-                        || (isServing() && ZkServerGauges.appliesToRole(value.name(), ensemble)))
+                family ->
+                    !isServerGauge(family)
+                        || (isServing() && ZkServerGauges.appliesToRole(family.name(), ensemble)))
             .toList());
+  }
+
+  /** Returns whether a metric is a gauge of the whole server, rather than one per namespace. */
+  private static boolean isServerGauge(MetricsSnapshot.Family family) {
+    return family.type() == MetricType.GAUGE
+        && family.samples().size() == 1
+        && family.samples().get(0).labels().isEmpty();
   }
 
   /** Returns the state that {@code mntr} reports. Call on the ensemble lane. */

@@ -1,6 +1,7 @@
 package io.castellan.server.zk.admin;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
 import io.castellan.server.zk.metrics.ZkPerNamespaceTrafficMetrics;
@@ -32,16 +33,30 @@ public final class ZkServerGauges {
       ZkWritePipeline ensemble,
       long startedMs) {
     registry.gauge(
-        "avg_latency", () -> FourLetterStatFormatter.averageMs(clients.stats().latency()));
-    registry.gauge("min_latency", () -> clients.stats().latency().minMs());
-    registry.gauge("max_latency", () -> clients.stats().latency().maxMs());
-    registry.gauge("packets_received", () -> clients.stats().received());
-    registry.gauge("packets_sent", () -> clients.stats().sent());
-    registry.gauge("num_alive_connections", () -> clients.all().size());
-    registry.gauge("outstanding_requests", () -> clients.outstanding().count());
+        aliased("avg_latency", "zookeeper_avgrequestlatency"),
+        () -> FourLetterStatFormatter.averageMs(clients.stats().latency()));
+    registry.gauge(
+        aliased("min_latency", "zookeeper_minrequestlatency"),
+        () -> clients.stats().latency().minMs());
+    registry.gauge(
+        aliased("max_latency", "zookeeper_maxrequestlatency"),
+        () -> clients.stats().latency().maxMs());
+    registry.gauge(
+        aliased("packets_received", "zookeeper_packetsreceived"), () -> clients.stats().received());
+    registry.gauge(aliased("packets_sent", "zookeeper_packetssent"), () -> clients.stats().sent());
+    registry.gauge(
+        aliased("num_alive_connections", "zookeeper_numaliveconnections"),
+        () -> clients.all().size());
+    registry.gauge(
+        aliased("outstanding_requests", "zookeeper_outstandingrequests"),
+        () -> clients.outstanding().count());
     registry.gauge("uptime", () -> ensemble.lane().clock().monotonicMs() - startedMs);
-    registry.gauge("znode_count", () -> FourLetterStatFormatter.nodeCount(ensemble));
-    registry.gauge("watch_count", () -> ensemble.watches().watchCount());
+    registry.gauge(
+        aliased("znode_count", "zookeeper_inmemorydatatree_nodecount"),
+        () -> FourLetterStatFormatter.nodeCount(ensemble));
+    registry.gauge(
+        aliased("watch_count", "zookeeper_inmemorydatatree_watchcount"),
+        () -> ensemble.watches().watchCount());
     registry.gauge("ephemerals_count", () -> ensemble.tree().ephemerals().count());
     registry.gauge("approximate_data_size", () -> approximateDataBytes(ensemble));
     registry.gauge("global_sessions", () -> ensemble.tree().sessions().size());
@@ -75,7 +90,8 @@ public final class ZkServerGauges {
     QuorumPeerMonitoringView peers = Objects.requireNonNull(ensemble.peerView(), "quorum peers");
     ProposalSizeStats sizes = peers.metrics().proposalSizes();
     registry.gauge("observer_master_id", peers::learnerMasterId);
-    registry.gauge("quorum_size", () -> peers.membership().voters().size());
+    registry.gauge(
+        aliased("quorum_size", "zookeeper_quorumsize"), () -> peers.membership().voters().size());
     registry.gauge("last_proposal_size", sizes::last);
     registry.gauge("min_proposal_size", sizes::min);
     registry.gauge("max_proposal_size", sizes::max);
@@ -91,6 +107,15 @@ public final class ZkServerGauges {
     registry.gauge(
         "synced_non_voting_followers",
         () -> ensemble.role() instanceof ZabLeaderRole leading ? leading.nonVotingFollowers() : 0);
+  }
+
+  /**
+   * Describes a gauge that Apache ZooKeeper also has as an MBean attribute.
+   *
+   * @param alias the name that Strimzi's jmx_exporter rules give to that attribute
+   */
+  private static MetricDescriptor aliased(String name, String alias) {
+    return MetricDescriptor.of(name, name).withAlias(alias);
   }
 
   /** Returns whether Apache ZooKeeper reports this gauge in the server's current role. */

@@ -26,8 +26,11 @@ public final class QuorumMetrics {
   private final SummaryMetric observerSyncMs;
   private long lastElectionMs;
 
-  /** Registers the quorum metrics. A standalone server does not have them. */
-  public QuorumMetrics(MetricRegistry registry) {
+  /**
+   * Registers the quorum metrics. As in Apache ZooKeeper, a standalone server reports them as 0,
+   * because monitoring templates read them from every server.
+   */
+  QuorumMetrics(MetricRegistry registry) {
     lookingCount = registry.counter("looking_count");
     electionMs = registry.summary("election_time", BASIC);
     unavailableMs = registry.summary("unavailable_time", BASIC);

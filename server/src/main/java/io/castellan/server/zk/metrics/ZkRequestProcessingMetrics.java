@@ -32,6 +32,8 @@ public final class ZkRequestProcessingMetrics {
   private final SummaryMetric deletedWatchCount;
   private final SummaryMetric dataChangedWatchCount;
   private final SummaryMetric childrenChangedWatchCount;
+  private final SingleWriterCounter revalidatedConnections;
+  private final SingleWriterCounter wrongEnsemble;
   private final KeyedCounters quotaErrors;
   private final ZkPerNamespaceTrafficMetrics readBytes;
   private final ZkPerNamespaceTrafficMetrics writtenBytes;
@@ -43,6 +45,8 @@ public final class ZkRequestProcessingMetrics {
     sessionsExpired = registry.counter("stale_sessions_expired");
     connectRequests = registry.counter("connection_request_count");
     connectionsLost = registry.counter("connection_drop_count");
+    revalidatedConnections = registry.counter("connection_revalidate_count");
+    wrongEnsemble = registry.counter("ensemble_auth_fail");
     // auth_failed_count is a counter, but it is registered as a gauge because Apache ZooKeeper
     // exposes it as one.
     authFailures = registry.unlistedCounter();
@@ -100,6 +104,16 @@ public final class ZkRequestProcessingMetrics {
   /** Counts a client that disconnected without closing its session. */
   public void onConnectionLost() {
     connectionsLost.increment();
+  }
+
+  /** Counts a connect request that asks to resume an existing session. */
+  public void onSessionResumeRequest() {
+    revalidatedConnections.increment();
+  }
+
+  /** Counts a client that was rejected because it expected a different {@code ensembleAuthName}. */
+  public void onWrongEnsemble() {
+    wrongEnsemble.increment();
   }
 
   /** Counts a failed authentication. */

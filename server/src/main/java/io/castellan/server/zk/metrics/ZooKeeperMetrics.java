@@ -12,6 +12,7 @@ public final class ZooKeeperMetrics {
   private final ZkSnapshotMetrics snapshots = new ZkSnapshotMetrics(registry);
   private final AdminServerMetrics admin = new AdminServerMetrics(registry);
   private final ZkConnectionMetrics connections = new ZkConnectionMetrics(registry);
+  private final QuorumMetrics quorum = new QuorumMetrics(registry);
 
   /** Returns the registry of all metrics, which must be read on the ensemble lane. */
   public MetricRegistry registry() {
@@ -46,5 +47,9 @@ public final class ZooKeeperMetrics {
 
   public ZkConnectionMetrics connections() {
     return connections;
+  }
+
+  public QuorumMetrics quorum() {
+    return quorum;
   }
 }

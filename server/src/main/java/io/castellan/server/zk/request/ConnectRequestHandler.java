@@ -97,6 +97,7 @@ final class ConnectRequestHandler {
   }
 
   private void resumeSession(Connect.Request request, int timeoutMs, OneShotResponseHandle reply) {
+    ensemble.metrics().onSessionResumeRequest();
     long id = request.sessionId();
     TrackedZkSession existing = ensemble.sessions().find(id);
     if (existing != null && existing.isLocal()) {

@@ -630,6 +630,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
               sessionIdHex(),
               remoteAddress);
       case WRONG_ENSEMBLE -> {
+        clients.metrics().onWrongEnsemble();
         log.warn(
             "Closed a connection that was meant for another ensemble; check the client's connect"
                 + " string and ensembleAuthName session=0x{} client={}",

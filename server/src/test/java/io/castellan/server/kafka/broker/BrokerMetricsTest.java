@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
-import io.castellan.server.kafka.metrics.BrokerMetricsHttpServer;
+import io.castellan.server.kafka.metrics.BrokerMetricsAddress;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +24,7 @@ class BrokerMetricsTest {
   @Test
   void exportsClientTopicAndControllerMetrics() throws Exception {
     int port = FreePorts.free();
-    System.setProperty(BrokerMetricsHttpServer.PORT_PROPERTY, String.valueOf(port));
+    System.setProperty(BrokerMetricsAddress.PORT_PROPERTY, String.valueOf(port));
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         KafkaProducer<byte[], byte[]> producer =
             new KafkaProducer<>(
@@ -44,7 +44,9 @@ class BrokerMetricsTest {
       String text = PrometheusScraper.scrape(port);
       for (String line :
           new String[] {
-            "kafka_server_brokertopicmetrics_messagesin_total 3.0",
+            // The totals include the offset commit, as in Apache Kafka.
+            "kafka_server_brokertopicmetrics_messagesin_total 4.0",
+            "kafka_server_brokertopicmetrics_messagesin_total{topic=\"t\",} 3.0",
             "kafka_server_brokertopicmetrics_failedproducerequests_total 0.0",
             "kafka_log_log_logendoffset{topic=\"t\",partition=\"0\",} 3.0",
             "kafka_consumergroup_lag{consumergroup=\"g\",topic=\"t\",partition=\"0\",} 2.0",
@@ -54,7 +56,7 @@ class BrokerMetricsTest {
             "kafka_server_replicamanager_offlinereplicacount 0.0",
             "kafka_server_replicamanager_reassigningpartitions 0.0",
             "kafka_server_sessionexpirelistener_zookeeperexpires_total 0.0",
-            "kafka_server_brokertopicmetrics_totalproducerequests_total 3.0",
+            "kafka_server_brokertopicmetrics_totalproducerequests_total{topic=\"t\",} 3.0",
             "kafka_log_logcleanermanager_uncleanable_partitions_count 0.0"
           }) {
         assertTrue(text.contains(line + "\n"), line + " in\n" + text);
@@ -66,7 +68,7 @@ class BrokerMetricsTest {
           text);
       assertTrue(text.contains("requests_total{request=\"Produce\",version="), text);
     } finally {
-      System.clearProperty(BrokerMetricsHttpServer.PORT_PROPERTY);
+      System.clearProperty(BrokerMetricsAddress.PORT_PROPERTY);
     }
   }
 }

@@ -4,6 +4,7 @@ import io.castellan.server.FreePorts;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.MetricsSource;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
@@ -86,6 +87,14 @@ final class SingleBrokerTestCluster implements AutoCloseable {
 
   String zooKeeperConnect() {
     return "127.0.0.1:" + zooKeeper.address().getPort();
+  }
+
+  MetricsSource brokerMetrics() {
+    return broker.metrics();
+  }
+
+  MetricsSource zooKeeperMetrics() {
+    return zooKeeper.metrics();
   }
 
   /** Shuts the broker down cleanly and starts it again. */

@@ -24,7 +24,6 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.admin.DeleteRecordsHandler;
 import io.castellan.server.kafka.handler.admin.DescribeLogDirsHandler;
@@ -140,7 +139,6 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
             table,
             Codecs.compiling(idLane, 50),
             listenerContext);
-    BrokerTopicStats topicStats = new BrokerTopicStats();
     ClusterMetadataLookup cluster = new EmptyClusterLookup();
     table.register(
         ApiVersions.Request.class,
@@ -152,7 +150,6 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
             replicaManager.registry(),
             cluster,
             new ProduceAppender(new UnavailableTxnCoordinator(), () -> false),
-            topicStats,
             () -> table.capAdvertisedVersion(ApiKey.PRODUCE, 12)));
     readLane = new Lane("test-reads", 1000, Clock.SYSTEM, (l, e) -> laneFailure.set(e));
     readLane.start();
@@ -164,7 +161,6 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
             new FetchSessionCache(100, Clock.SYSTEM, Long.MAX_VALUE),
             readLane,
             new FetchLimits(50 << 20, 100, 25),
-            topicStats,
             ReplicationThrottle.NONE));
     table.register(
         ListOffsets.Request.class,

@@ -178,7 +178,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
             unlimited.connectionQuotas(),
             unlimited.produceLimiter(),
             unlimited.partialFrames(),
-            unlimited.clients(),
+            unlimited.metrics(),
             unlimited.advertisedChecker(),
             unlimited.startupGate(),
             authorizer,

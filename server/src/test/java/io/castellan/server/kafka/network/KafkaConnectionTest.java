@@ -66,7 +66,7 @@ class KafkaConnectionTest {
             ConnectionQuotas.none(),
             QueuedProduceRequestLimiter.unbounded(),
             UnfinishedFrames.unbounded(),
-            new ClientConnectionCounts(),
+            new SocketServerMetrics(),
             new AdvertisedListenerChecker(),
             startupGate,
             Authorizer.ALLOW_ALL,

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.handler.fetch;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -12,6 +11,7 @@ import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +33,7 @@ final class DelayedFetch {
   private final Executor readExecutor;
   private final CatchUpFetchThrottler backfillScheduler;
   private final int maxBytes;
-  private final BrokerTopicStats topicStats;
+  private final LongAdder delayedCount;
   private final int minBytes;
   private final FetchParams params;
   private long deadlineNanos;
@@ -54,7 +54,7 @@ final class DelayedFetch {
     this.responder = responder;
     this.readExecutor = handler.readExecutor();
     this.backfillScheduler = handler.backfillScheduler(context.eventLoop());
-    this.topicStats = handler.topicStats();
+    this.delayedCount = handler.delayedCount();
     this.params = FetchParams.of(request, context.version(), handler.throttle());
     this.maxBytes =
         Math.min(
@@ -138,7 +138,7 @@ final class DelayedFetch {
       attempt.discard();
       responder.send(FetchHandler.errorResponse(ErrorCode.NONE, fetchContext.sessionId()));
     } else {
-      responder.send(attempt.response(topicStats));
+      responder.send(attempt.response());
     }
   }
 
@@ -200,6 +200,7 @@ final class DelayedFetch {
             attempt.watches(),
             () -> context.eventLoop().execute(this::onWoken));
     trigger = newTrigger;
+    delayedCount.increment();
     timer = context.eventLoop().schedule(newTrigger::wake, remainingNanos(), TimeUnit.NANOSECONDS);
     context.closeHooks().add(onClosed);
     fetchContext.onWakeup(newTrigger::wake);
@@ -221,6 +222,7 @@ final class DelayedFetch {
     stopTimer();
     if (trigger != null) {
       trigger = null;
+      delayedCount.decrement();
       fetchContext.refresh();
       tryComplete();
     }
@@ -239,6 +241,7 @@ final class DelayedFetch {
     if (trigger != null) {
       trigger.cancel();
       trigger = null;
+      delayedCount.decrement();
     }
     responder.sendNoResponse();
   }

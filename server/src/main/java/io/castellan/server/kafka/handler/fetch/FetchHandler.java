@@ -3,21 +3,28 @@ package io.castellan.server.kafka.handler.fetch;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.config.FetchLimits;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,8 +63,9 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
   private final FetchLimits limits;
   private final Map<EventExecutor, CatchUpFetchThrottler> schedulersByLoop =
       new ConcurrentHashMap<>();
-  private final BrokerTopicStats topicStats;
   private final ReplicationThrottle throttle;
+  private final HostedPartitionRegistry registry;
+  private final LongAdder delayedCount = new LongAdder();
   private volatile boolean loggedOldFollower;
 
   /**
@@ -68,7 +76,6 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
    * @param sessions the broker's fetch session cache
    * @param readExecutor runs blocking disk reads
    * @param limits the limits on the response size and on fetches of old data from disk
-   * @param topicStats records fetch metrics
    * @param throttle the leader-side replication throttle
    */
   public FetchHandler(
@@ -77,13 +84,12 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
       FetchSessionCache sessions,
       Executor readExecutor,
       FetchLimits limits,
-      BrokerTopicStats topicStats,
       ReplicationThrottle throttle) {
     this.partitions = new RequestedPartitionResolver(registry, cluster);
+    this.registry = registry;
     this.sessions = sessions;
     this.readExecutor = readExecutor;
     this.limits = limits;
-    this.topicStats = topicStats;
     this.throttle = throttle;
   }
 
@@ -111,16 +117,43 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
     new DelayedFetch(this, context, request, fetchContext, responder).start();
   }
 
+  @Override
+  public void declareMetrics(MetricRegistry metrics) {
+    MBeanType cache = new MBeanType("kafka.server", "FetchSessionCache");
+    metrics.gauge(
+        cache.metric("NumIncrementalFetchSessions", "Cached fetch sessions"), sessions::count);
+    metrics.gauge(
+        cache.metric("NumIncrementalFetchPartitionsCached", "Partitions in all fetch sessions"),
+        () -> (long) sessions.partitionCount());
+
+    // Both kinds of delayed operation share each metric name, so they are declared together.
+    Map<String, IntSupplier> delayed =
+        Map.of(
+            "Fetch", () -> Math.max(0, delayedCount.intValue()),
+            "Produce",
+                () -> registry.all().mapToInt(HostedPartitionHandle::delayedProduceCount).sum());
+    MBeanType purgatory = new MBeanType("kafka.server", "DelayedOperationPurgatory");
+    MetricSet<String> operations =
+        metrics.forEach(delayed::keySet, operation -> Labels.of("delayedOperation", operation));
+    for (String name : List.of("PurgatorySize", "NumDelayedOperations")) {
+      operations.gauge(
+          purgatory.metric(
+              name, "Fetches that wait for records, and appends that wait for followers"),
+          operation -> Objects.requireNonNull(delayed.get(operation)).getAsInt());
+    }
+  }
+
+  /** Returns the number of fetches that wait for records. */
+  LongAdder delayedCount() {
+    return delayedCount;
+  }
+
   RequestedPartitionResolver partitions() {
     return partitions;
   }
 
   Executor readExecutor() {
     return readExecutor;
-  }
-
-  BrokerTopicStats topicStats() {
-    return topicStats;
   }
 
   ReplicationThrottle throttle() {

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.log.FetchIsolation;
@@ -15,6 +14,7 @@ import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.BrokerTopicMetrics;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
@@ -437,28 +437,20 @@ final class FetchPartitionsReader {
   }
 
   /** Builds the response, which takes ownership of the slices. */
-  Fetch.Response response(BrokerTopicStats topicStats) {
+  Fetch.Response response() {
     CurrentLeaderHintCollector hints =
         new CurrentLeaderHintCollector(partitions, context.listenerName(), context.version() >= 16);
     List<Fetch.Response.PartitionData> partitionResponses = new ArrayList<>(results.size());
-    topicStats.onFetch(results.size());
     for (PartitionFetchResult result : results) {
       if (replica != null && result.topic() != null && result.sizeInBytes() > 0) {
         int partition = result.target().request().partition();
         replica.onSent(result.topic(), partition, result.sizeInBytes());
       }
       partitionResponses.add(result.toResponse(context.version(), hints));
-      if (result.error() != ErrorCode.NONE) {
-        topicStats.onFetchFailed();
-      }
+      recordMetrics(result);
       if (result.error() == ErrorCode.KAFKA_STORAGE_ERROR && result.topic() != null) {
         partitions.onUnreadable(result.topic(), result.target().request().partition());
       }
-    }
-    if (replica == null) {
-      topicStats.onFetched(bytes);
-    } else {
-      topicStats.onReplicated(bytes);
     }
     FetchContext.Result outcome = fetchContext.finish(partitionResponses);
     if (outcome.error() != ErrorCode.NONE) {
@@ -474,6 +466,17 @@ final class FetchPartitionsReader {
         outcome.sessionId(),
         byTopic(partitionResponses, outcome),
         context.version() >= 16 ? hints.endpoints(Fetch.Response.NodeEndpoint::new) : List.of());
+  }
+
+  private void recordMetrics(PartitionFetchResult result) {
+    if (result.isRejectedBeforeRead()) {
+      return;
+    }
+    BrokerTopicMetrics metrics = partitions.metrics(result.topic());
+    metrics.onFetched(result.sizeInBytes(), replica != null);
+    if (result.error() == ErrorCode.CORRUPT_MESSAGE) {
+      metrics.onFetchFailed();
+    }
   }
 
   /**

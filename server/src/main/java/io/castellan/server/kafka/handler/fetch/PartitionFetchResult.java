@@ -153,6 +153,11 @@ record PartitionFetchResult(
     return error != ErrorCode.NONE || divergence != null || preferredReplica >= 0;
   }
 
+  /** Returns whether the topic or partition is unknown, or the client is not authorized. */
+  boolean isRejectedBeforeRead() {
+    return error != ErrorCode.NONE && PRE_READ_ERRORS.contains(error);
+  }
+
   void release() {
     if (slice != null) {
       slice.release();
@@ -186,7 +191,7 @@ record PartitionFetchResult(
     }
     // Like Apache Kafka, send an empty list of aborted transactions for errors that occur before
     // the log is read, and null otherwise.
-    return PRE_READ_ERRORS.contains(error) ? List.of() : null;
+    return isRejectedBeforeRead() ? List.of() : null;
   }
 
   private RecordsPayload payload() {

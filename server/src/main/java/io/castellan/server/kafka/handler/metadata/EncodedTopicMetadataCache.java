@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.handler.metadata;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata.Response.Topic;
 import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.Codecs;
@@ -9,6 +10,7 @@ import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.network.LazyResponseEntries;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -60,6 +62,15 @@ final class EncodedTopicMetadataCache {
     }
   }
 
+  /** The topics of a response. A cached topic exists and is authorized, so it has no error. */
+  private abstract static class TopicList extends WrittenList<Topic>
+      implements LazyResponseEntries {
+    @Override
+    public short errorCode(int index) {
+      return ErrorCode.NONE.code();
+    }
+  }
+
   /** Allocates buffers that are freed on release, or otherwise by the garbage collector. */
   private final ByteBufAllocator buffers = new UnpooledByteBufAllocator(true, true, false);
 
@@ -68,7 +79,7 @@ final class EncodedTopicMetadataCache {
 
   /** Returns the topic list of a Metadata response for all topics. */
   List<Topic> all(TopicMetadataBuilder builder) {
-    return new WrittenList<>() {
+    return new TopicList() {
       private @Nullable List<TopicImage> images;
 
       @Override
@@ -98,7 +109,14 @@ final class EncodedTopicMetadataCache {
    *     by all clients, or a {@link Topic} that was built for this client
    */
   List<Topic> selected(TopicMetadataBuilder builder, List<Record> topics) {
-    return new WrittenList<>() {
+    return new TopicList() {
+      @Override
+      public short errorCode(int index) {
+        return topics.get(index) instanceof Topic built
+            ? built.errorCode()
+            : super.errorCode(index);
+      }
+
       @Override
       public int size() {
         return topics.size();

@@ -7,7 +7,6 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.admin.TopicNames;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
@@ -61,8 +60,6 @@ final class InFlightProduceRequest {
    */
   private final AtomicInteger unwritten;
 
-  private final BrokerTopicStats topicStats;
-
   /**
    * Callbacks for one partition's batch: one runs when the batch is written to the log, and the
    * other receives the append result. Called from the partition's lane.
@@ -100,13 +97,11 @@ final class InFlightProduceRequest {
   InFlightProduceRequest(
       RequestedPartitionResolver partitions,
       ProduceAppender appender,
-      BrokerTopicStats topicStats,
       RequestContext context,
       Produce.Request request,
       KafkaRequestResponder<Produce.Response> responder) {
     this.partitions = partitions;
     this.appender = appender;
-    this.topicStats = topicStats;
     this.context = context;
     this.request = request;
     this.responder = responder;
@@ -168,11 +163,15 @@ final class InFlightProduceRequest {
       return;
     }
     if (TopicNames.isInternal(topic) && !context.clientId().equals(ADMIN_CLIENT)) {
+      partitions.metrics(topic).onAppendMisdirected();
       reject(t, p, ErrorCode.INVALID_TOPIC_EXCEPTION, "Cannot append to internal topic " + topic);
       return;
     }
     RequestedPartitionResolver.Result found = partitions.findLeader(topic, data.index());
     if (found.partition() == null) {
+      if (found.error() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+        partitions.metrics(topic).onAppendMisdirected();
+      }
       reject(t, p, found.error(), null);
       return;
     }
@@ -246,28 +245,11 @@ final class InFlightProduceRequest {
   }
 
   private void finish() {
-    recordMetrics();
     context.recordQuotaUsage(ClientQuotaType.PRODUCER_BYTE_RATE, context.requestBytes());
     if (request.acks() == 0) {
       finishWithoutResponse();
     } else {
       responder.send(response());
-    }
-  }
-
-  private void recordMetrics() {
-    for (int t = 0; t < results.length; t++) {
-      topicStats.onProduce(results[t].length);
-      for (int p = 0; p < results[t].length; p++) {
-        LogAppendResult result = results[t][p];
-        RecordsPayload records = request.topicData().get(t).partitionData().get(p).records();
-        int bytes = records == null ? 0 : records.sizeInBytes();
-        if (!result.isAppended()) {
-          topicStats.onProduceFailed(bytes);
-        } else if (!result.duplicate()) {
-          topicStats.onProduced(result.lastOffset() - result.firstOffset() + 1, bytes);
-        }
-      }
     }
   }
 

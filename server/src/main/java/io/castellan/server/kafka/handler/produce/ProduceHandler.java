@@ -2,7 +2,6 @@ package io.castellan.server.kafka.handler.produce;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Produce;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -29,7 +28,6 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
 
   private final RequestedPartitionResolver partitions;
   private final ProduceAppender appender;
-  private final BrokerTopicStats topicStats;
   private final Runnable onTopicWithoutId;
 
   /**
@@ -38,7 +36,6 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
    * @param registry the partitions that this broker hosts
    * @param cluster looks up the partitions that this broker does not host
    * @param appender appends the batches
-   * @param topicStats records produce metrics
    * @param onTopicWithoutId called when a producer sends the all-zero topic ID. It should make the
    *     broker stop advertising Produce version 13 and later, so that the producer uses topic names
    *     after it reconnects.
@@ -47,11 +44,9 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
       HostedPartitionRegistry registry,
       ClusterMetadataLookup cluster,
       ProduceAppender appender,
-      BrokerTopicStats topicStats,
       Runnable onTopicWithoutId) {
     this.onTopicWithoutId = onTopicWithoutId;
     this.appender = appender;
-    this.topicStats = topicStats;
     this.partitions = new RequestedPartitionResolver(registry, cluster);
   }
 
@@ -67,8 +62,7 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
       responder.close("the Produce request has a topic without a topic ID");
       return;
     }
-    new InFlightProduceRequest(partitions, appender, topicStats, context, request, responder)
-        .start();
+    new InFlightProduceRequest(partitions, appender, context, request, responder).start();
   }
 
   private static boolean hasTopicWithoutId(Produce.Request request) {

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.handler.share;
 
 import io.castellan.kafka.protocol.message.ShareFetch;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -49,7 +48,6 @@ final class DelayedShareFetch {
   private final Runnable onClosed = this::cancel;
   private final Runnable onInputClosed = this::endWait;
   private final int maxBytes;
-  private final BrokerTopicStats topicStats;
   private List<DelayedFetchTrigger.Watch> watches = new ArrayList<>();
   private @Nullable ShareFetchWaiter currentWaiter;
   private @Nullable DelayedFetchTrigger trigger;
@@ -69,8 +67,7 @@ final class DelayedShareFetch {
       ShareFetch.Request request,
       List<SharePartitionKey> sessionPartitions,
       KafkaRequestResponder<ShareFetch.Response> responder,
-      int brokerMaxBytes,
-      BrokerTopicStats topicStats) {
+      int brokerMaxBytes) {
     this.sharePartitionManager = member.sharePartitionManager();
     this.member = member;
     this.context = member.context();
@@ -87,7 +84,6 @@ final class DelayedShareFetch {
         context.quotas().maxBurst(QUOTA_KEY, context.principal().name(), context.clientId());
     this.maxBytes =
         (int) Math.min(Math.max(request.maxBytes(), 0), Math.min(brokerMaxBytes, quotaBytes));
-    this.topicStats = topicStats;
   }
 
   /**
@@ -286,7 +282,7 @@ final class DelayedShareFetch {
     stopWaiting();
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
-    topicStats.onFetched(responseBuilder.bytes());
+    responseBuilder.recordMetrics(member.partitions());
     // A member over its quota still gets this response and is throttled afterwards, because it has
     // already acquired the records.
     context.recordQuotaUsage(QUOTA_KEY, (double) responseBuilder.bytes());

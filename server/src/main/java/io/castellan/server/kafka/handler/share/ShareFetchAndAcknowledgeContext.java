@@ -57,6 +57,10 @@ final class ShareFetchAndAcknowledgeContext {
     return sharePartitionManager;
   }
 
+  RequestedPartitionResolver partitions() {
+    return partitions;
+  }
+
   /**
    * Creates a collector for the response's leader hints (KIP-951). A hint names the current leader
    * of a partition that this broker does not lead.

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.handler.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareFetch;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -35,7 +34,6 @@ public final class ShareFetchHandler
   private final SharePartitionManager sharePartitionManager;
   private final ShareSessionCache sessions;
   private final int maxBytes;
-  private final BrokerTopicStats topicStats;
 
   /**
    * Creates the handler.
@@ -46,20 +44,17 @@ public final class ShareFetchHandler
    * @param sessions the broker's share sessions
    * @param maxBytes the value of {@code fetch.max.bytes}, which only a response's first batch may
    *     exceed
-   * @param topicStats records fetch metrics
    */
   public ShareFetchHandler(
       HostedPartitionRegistry registry,
       ClusterMetadataLookup cluster,
       SharePartitionManager sharePartitionManager,
       ShareSessionCache sessions,
-      int maxBytes,
-      BrokerTopicStats topicStats) {
+      int maxBytes) {
     this.partitions = new RequestedPartitionResolver(registry, cluster);
     this.sharePartitionManager = sharePartitionManager;
     this.sessions = sessions;
     this.maxBytes = maxBytes;
-    this.topicStats = topicStats;
   }
 
   @Override
@@ -91,12 +86,7 @@ public final class ShareFetchHandler
     // delayed.
     context.releaseFrame();
     new DelayedShareFetch(
-            member,
-            withoutEntries(request),
-            sessionResult.partitions(),
-            responder,
-            maxBytes,
-            topicStats)
+            member, withoutEntries(request), sessionResult.partitions(), responder, maxBytes)
         .start(acknowledgements);
   }
 

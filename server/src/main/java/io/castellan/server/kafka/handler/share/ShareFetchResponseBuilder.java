@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
+import io.castellan.server.kafka.handler.RequestedPartitionResolver;
 import io.castellan.server.kafka.handler.fetch.ZeroCopyFetchRecords;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -82,6 +83,16 @@ final class ShareFetchResponseBuilder {
    */
   boolean hasResults() {
     return !results.isEmpty();
+  }
+
+  /** Counts the bytes of each partition towards its topic's outgoing traffic. */
+  void recordMetrics(RequestedPartitionResolver partitions) {
+    for (PartitionResult result : results.values()) {
+      LogSegmentSlice slice = result.fetchResult.slice();
+      if (slice != null) {
+        partitions.metrics(result.topic).onShareFetched(slice.sizeInBytes());
+      }
+    }
   }
 
   /** Builds the response, which takes ownership of the batches. */

@@ -58,6 +58,18 @@ public record CleanableRange(
   }
 
   /**
+   * Returns the size of the closed segments that are not compacted yet, without reading any file.
+   */
+  public static long uncompactedBytes(LogView view) {
+    LogSegment[] segments = view.segments();
+    long bytes = 0;
+    for (int i = view.floorIndex(findFirstDirtyOffset(view)); i < segments.length - 1; i++) {
+      bytes += segments[i].sizeInBytes();
+    }
+    return bytes;
+  }
+
+  /**
    * Returns the cleaner checkpoint, or the log start offset if the checkpoint is outside the log.
    */
   private static long findFirstDirtyOffset(LogView view) {

@@ -60,6 +60,7 @@ final class CleanerThreads implements AutoCloseable {
       managerLane.execute(() -> findWork(lane, resources, throttler));
     }
     lanes.start();
+    stats.threads = List.copyOf(lanes.all());
   }
 
   /**
@@ -72,6 +73,8 @@ final class CleanerThreads implements AutoCloseable {
     }
     stats.lastRunMs = lane.clock().monotonicMs();
     LogCleanerManager.LogToClean logToClean = manager.grabDirtiestLog(lane.clock().wallClockMs());
+    stats.maxDirtyRatio = manager.maxDirtyRatio();
+    stats.uncleanable = manager.uncleanableLogs();
     if (logToClean == null) {
       managerLane.schedule(config.backoffMs(), () -> findWork(lane, resources, throttler));
       return;
@@ -100,9 +103,11 @@ final class CleanerThreads implements AutoCloseable {
           LogDirectory directory = outcome.directory();
           if (outcome.failure() != null) {
             manager.markUncleanable(logToClean.partition(), outcome.failure());
-            stats.uncleanable = manager.uncleanableCount();
           } else if (directory != null) {
             stats.runs.increment();
+            stats.lastCompaction =
+                new LogCleanerStats.Compaction(
+                    outcome.durationMs(), logToClean.range().overdueMs(), outcome.retainedRatio());
             onCleaned.accept(directory);
           } else {
             manager.backOff(logToClean.partition(), config.backoffMs());
@@ -141,6 +146,7 @@ final class CleanerThreads implements AutoCloseable {
   @Override
   public void close() {
     throttlers.forEach(Throttler::stop);
+    stats.threads = List.of();
     lanes.close();
   }
 }

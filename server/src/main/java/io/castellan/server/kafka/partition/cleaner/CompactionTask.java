@@ -35,9 +35,16 @@ public final class CompactionTask {
    *
    * @param directory the log's directory if the compaction completed, otherwise null
    * @param failure the error that makes the log uncleanable, or null
+   * @param durationMs how long a completed compaction took
+   * @param retainedRatio the size of the rewritten segments after a completed compaction, relative
+   *     to before
    */
-  public record Outcome(@Nullable LogDirectory directory, @Nullable RuntimeException failure) {
-    public static final Outcome ABORTED = new Outcome(null, null);
+  public record Outcome(
+      @Nullable LogDirectory directory,
+      @Nullable RuntimeException failure,
+      long durationMs,
+      double retainedRatio) {
+    public static final Outcome ABORTED = new Outcome(null, null, 0, 0);
   }
 
   private final Lane lane;
@@ -198,14 +205,20 @@ public final class CompactionTask {
       finish(Outcome.ABORTED);
       return;
     }
+    long durationMs = lane.clock().monotonicMs() - startedMs;
     log.info(
         "Compacted log partition={} firstDirtyOffset={} bytesBefore={} bytesAfter={} ms={}",
         partition.topicPartition(),
         logToClean.range().firstDirtyOffset(),
         bytesBefore,
         bytesAfter,
-        lane.clock().monotonicMs() - startedMs);
-    finish(new Outcome(logManager.directoryOf(partition), null));
+        durationMs);
+    finish(
+        new Outcome(
+            logManager.directoryOf(partition),
+            null,
+            durationMs,
+            (double) bytesAfter / Math.max(1, bytesBefore)));
   }
 
   /**
@@ -275,7 +288,7 @@ public final class CompactionTask {
         // The log is unchanged, because the partially written compacted segment never replaced the
         // original segments.
         log.debug("Compaction failed partition={}", partition.topicPartition(), e);
-        finish(new Outcome(null, e));
+        finish(new Outcome(null, e, 0, 0));
       }
     }
   }

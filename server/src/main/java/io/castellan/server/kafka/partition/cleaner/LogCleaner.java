@@ -6,6 +6,7 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,7 @@ public final class LogCleaner implements AutoCloseable {
     this.lane = lane;
     this.laneFactory = laneFactory;
     this.onCleaned = onCleaned;
+    stats.lastRunMs = lane.clock().monotonicMs();
   }
 
   /** Starts or reconfigures the cleaner. Thread-safe. */
@@ -112,24 +114,9 @@ public final class LogCleaner implements AutoCloseable {
     next.start();
   }
 
-  /** Returns the number of compactions completed since startup. Thread-safe. */
-  public long runCount() {
-    return stats.runs.sum();
-  }
-
-  /** Returns the total bytes read and written by compaction. Thread-safe. */
-  public long ioBytes() {
-    return stats.ioBytes.sum();
-  }
-
-  /** Returns the last known number of uncleanable logs. Thread-safe. */
-  public int uncleanableCount() {
-    return stats.uncleanable;
-  }
-
-  /** Returns the time since a cleaner thread last looked for work. Thread-safe. */
-  public long sinceLastRunMs() {
-    return lane.clock().monotonicMs() - stats.lastRunMs;
+  /** Declares the log cleaner's metrics. Thread-safe. */
+  public void declareMetrics(MetricRegistry metrics) {
+    stats.declareMetrics(metrics, logManager.directories(), lane.clock());
   }
 
   /** Aborts running compactions and stops the cleaner lanes. */

@@ -7,8 +7,10 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.Partition;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
@@ -42,6 +44,8 @@ public final class LogCleanerManager {
    */
   private final Map<Partition, String> uncleanable = new WeakHashMap<>();
 
+  private double maxDirtyRatio;
+
   LogCleanerManager(Lane lane, HostedPartitionRegistry registry) {
     this.lane = lane;
     this.registry = registry;
@@ -55,6 +59,7 @@ public final class LogCleanerManager {
     lane.assertOwner();
     backoffUntilMs.values().removeIf(until -> until <= lane.clock().monotonicMs());
     LogToClean dirtiest = null;
+    maxDirtyRatio = 0;
     for (HostedPartitionHandle handle :
         (Iterable<HostedPartitionHandle>) registry.all()::iterator) {
       LogToClean candidate = toCandidate(handle.partition(), nowMs);
@@ -80,6 +85,7 @@ public final class LogCleanerManager {
     }
     try {
       CleanableRange range = CleanableRange.of(partition.view(), partition.config(), nowMs);
+      maxDirtyRatio = Math.max(maxDirtyRatio, range.dirtyRatio());
       return range.needsCleaning(partition.config()) ? new LogToClean(partition, range) : null;
     } catch (StorageException e) {
       if (e.isMissing()) {
@@ -118,9 +124,24 @@ public final class LogCleanerManager {
     }
   }
 
-  /** Returns the number of uncleanable logs. */
-  int uncleanableCount() {
+  /** Returns the largest dirty ratio that the last {@link #grabDirtiestLog} saw. */
+  double maxDirtyRatio() {
     lane.assertOwner();
-    return uncleanable.size();
+    return maxDirtyRatio;
+  }
+
+  /** Returns the uncleanable logs that are still on this broker. */
+  List<LogCleanerStats.UncleanableLog> uncleanableLogs() {
+    lane.assertOwner();
+    List<LogCleanerStats.UncleanableLog> logs = new ArrayList<>();
+    for (Partition partition : uncleanable.keySet()) {
+      HostedPartitionHandle hosted = registry.find(partition.topicPartition());
+      if (hosted != null && hosted.partition() == partition) {
+        logs.add(
+            new LogCleanerStats.UncleanableLog(
+                partition.logDirectory(), CleanableRange.uncompactedBytes(partition.view())));
+      }
+    }
+    return logs;
   }
 }

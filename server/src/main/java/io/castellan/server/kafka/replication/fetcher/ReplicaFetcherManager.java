@@ -2,8 +2,15 @@ package io.castellan.server.kafka.replication.fetcher;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafka.partition.HostedPartitionHandle;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.ReplicaFetcherPartitionProxy;
 import io.castellan.server.kafka.partition.ReplicaFetcherService;
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.util.concurrent.ConcurrentHashMap;
@@ -98,6 +105,44 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
               fetcher.transferPartitions(
                   partition -> !key(partition, key.leader).equals(key), this::addPartition));
     }
+  }
+
+  /** Declares the lag and failure metrics of the follower replicas on this broker. */
+  public void declareMetrics(MetricRegistry registry, HostedPartitionRegistry partitions) {
+    MBeanType type = new MBeanType("kafka.server", "ReplicaFetcherManager");
+    MetricSet<HostedPartitionRegistry> manager =
+        registry.forOne(partitions, Labels.of("clientId", "Replica"));
+    String maxLagHelp = "Largest lag in records of a follower on this broker";
+    Supplier<Long> maxLag =
+        () -> partitions.all().mapToLong(HostedPartitionHandle::lag).max().orElse(0);
+    manager.gauge(type.metric("MaxLag", maxLagHelp).jmxOnly(), hosted -> maxLag.get());
+    // The Prometheus series has no clientId label, which existing queries rely on.
+    registry.gauge(
+        MetricDescriptor.of("kafka_server_replicafetchermanager_maxlag", maxLagHelp), maxLag);
+    manager.gauge(
+        type.metric(
+            "FailedPartitionsCount",
+            "Followers that cannot replicate because of a storage error or invalid data from the leader"),
+        hosted -> (int) hosted.all().filter(HostedPartitionHandle::hasReplicationFailed).count());
+    registry
+        .forEach(
+            () -> partitions.all().filter(partition -> partition.role().isFollower()).toList(),
+            this::followerLabels)
+        .gauge(
+            new MBeanType("kafka.server", "FetcherLagMetrics")
+                .metric(
+                    "ConsumerLag",
+                    "Records by which a follower is behind its leader, by clientId, topic and partition"),
+            HostedPartitionHandle::lag);
+  }
+
+  private Labels followerLabels(HostedPartitionHandle follower) {
+    TopicPartition partition = follower.topicPartition();
+    Key fetcher = key(partition, follower.role().leader());
+    return Labels.of(
+        "clientId", "ReplicaFetcherThread-" + fetcher.index + "-" + fetcher.leader,
+        "topic", partition.topic(),
+        "partition", Integer.toString(partition.partition()));
   }
 
   private Key key(TopicPartition partition, int leader) {

@@ -2,7 +2,8 @@ package io.castellan.server.kafka.txn.rpc;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
-import io.castellan.server.metrics.SummaryMetricSnapshot;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -27,13 +28,17 @@ public final class TxnPartitionVerificationMetrics {
     };
   }
 
-  /** Returns the request latencies in microseconds. */
-  public SummaryMetricSnapshot micros() {
-    return micros.read();
-  }
-
-  /** Returns the number of partitions whose verification or addition failed. */
-  public long failures() {
-    return failures.sum();
+  /** Declares the latency and the failure count. */
+  public void declareMetrics(MetricRegistry registry) {
+    MBeanType type = new MBeanType("kafka.server", "AddPartitionsToTxnManager");
+    registry.histogram(
+        type.metric(
+            "VerificationTimeMs",
+            "Time to verify or add a partition with the transaction coordinator, in milliseconds"),
+        micros);
+    registry.counter(
+        type.metric("VerificationFailureRate", "Partitions whose verification or addition failed"),
+        "failures",
+        failures::sum);
   }
 }

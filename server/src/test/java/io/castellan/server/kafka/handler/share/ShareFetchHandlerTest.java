@@ -8,7 +8,6 @@ import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.handler.BrokerTopicStats;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.network.KafkaConnectionIdentity;
@@ -117,8 +116,7 @@ class ShareFetchHandlerTest {
             new EmptyClusterLookup(),
             sharePartitionManager,
             new ShareSessionCache(10),
-            1_000_000,
-            new BrokerTopicStats());
+            1_000_000);
   }
 
   @AfterEach

@@ -1,0 +1,198 @@
+# Prometheus alert rules for Castellan. They expect one scrape job per cluster, with a name that
+# starts with "castellan"; see prometheus.yml. Each expression is a query and one threshold.
+groups:
+  - name: castellan
+    rules:
+      - alert: CastellanDown
+        expr: up{job=~"castellan.*"} == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+          description: "Check that the process is running, and read its log."
+      - alert: CastellanFileDescriptorsLow
+        expr: process_open_fds{job=~"castellan.*"} / process_max_fds > 0.85
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 85% of its file descriptors."
+          description: "Raise the limit (ulimit -n, LimitNOFILE) or lower max.connections."
+      - alert: CastellanGarbageCollectionSlow
+        expr: sum by (job, instance) (rate(jvm_gc_collection_seconds_sum{job=~"castellan.*"}[5m])) > 0.2
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} spends more than 20% of its time in garbage collection."
+          description: "Raise the heap size with -Xmx."
+  - name: castellan-kafka
+    rules:
+      - alert: KafkaControllerCountWrong
+        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) != 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has {{ $value }} active controllers instead of 1."
+          description: "Check that the brokers can reach ZooKeeper, and that the job scrapes every broker of one cluster."
+      - alert: KafkaPartitionsOffline
+        expr: sum by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions of {{ $labels.job }} have no leader."
+          description: "Restart the brokers that were last in the ISR. kafka-topics.sh --describe --unavailable-partitions lists the partitions."
+      - alert: KafkaPartitionsUnderMinIsr
+        expr: kafka_server_replicamanager_underminisrpartitioncount > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions led by {{ $labels.instance }} reject acks=all writes."
+          description: "Bring back the missing replicas. kafka-topics.sh --describe --under-min-isr-partitions lists the partitions."
+      - alert: KafkaPartitionsUnderReplicated
+        expr: kafka_server_replicamanager_underreplicatedpartitions > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions led by {{ $labels.instance }} have a replica outside the ISR."
+          description: "Look for a stopped or overloaded broker."
+      - alert: KafkaFollowerFailed
+        expr: kafka_server_replicafetchermanager_failedpartitionscount > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} followers on {{ $labels.instance }} cannot replicate."
+          description: "The broker log names the partitions and the cause."
+      - alert: KafkaUncleanLeaderElection
+        expr: increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} elected a leader from outside the ISR, so records may be lost."
+          description: "The controller's log lists the partitions."
+      - alert: KafkaBrokerNotRunning
+        expr: kafka_server_kafkaserver_brokerstate != 3
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has been starting or stopping for 15 minutes."
+          description: "State 2 is log recovery, and state 6 is controlled shutdown. Read the broker log."
+      - alert: KafkaZooKeeperDisconnected
+        expr: castellan_zookeeper_connected == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is not connected to ZooKeeper."
+          description: "Check zookeeper.connect and that the ensemble has a quorum."
+      - alert: KafkaLogDirectoryOffline
+        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} log directories of {{ $labels.instance }} have failed."
+          description: "Repair or replace the disk, then restart the broker."
+      - alert: KafkaDiskFilling
+        expr: castellan_log_directory_usable_bytes / castellan_log_directory_total_bytes < 0.1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} has less than 10% free space."
+          description: "Lower the retention, move partitions or enlarge the volume. A full disk rejects writes."
+      - alert: KafkaLogUncleanable
+        expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} compacted logs on {{ $labels.instance }} grow without compaction."
+          description: "The broker log names the partitions and the cause."
+      - alert: KafkaTransactionHanging
+        expr: kafka_server_replicamanager_partitionswithlatetransactionscount > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Hanging transactions block read_committed consumers on {{ $value }} partitions of {{ $labels.instance }}."
+          description: "Find and abort them with kafka-transactions.sh."
+      - alert: KafkaEventLoopsBusy
+        expr: kafka_network_socketserver_networkprocessoravgidle_percent < 0.1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The event loops of {{ $labels.instance }} are more than 90% busy."
+          description: "Raise num.network.threads, add CPUs or move partitions to other brokers."
+      - alert: KafkaConsumerLagGrowing
+        expr: sum by (job, consumergroup, topic) (deriv(kafka_consumergroup_lag[10m])) > 10
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The lag of {{ $labels.consumergroup }} on {{ $labels.topic }} has grown by more than 10 records per second for 30 minutes."
+          description: "Check that the consumers are running, or add consumers."
+  - name: castellan-zookeeper
+    rules:
+      # A server without a quorum reports its counters but not its gauges.
+      - alert: ZooKeeperNotServing
+        expr: count by (job, instance) ({__name__=~"connection_request_count|znode_count"}) < 2
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is running but has no quorum."
+          description: "Start the other members, and check the quorum and election ports."
+      - alert: ZooKeeperFollowerMissing
+        expr: quorum_size - 1 - synced_followers > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} voting members of {{ $labels.job }} are not in sync with the leader."
+          description: "Look for a stopped or unreachable member."
+      - alert: ZooKeeperElectionsFrequent
+        expr: increase(looking_count[30m]) > 3
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has joined more than 3 leader elections in 30 minutes."
+          description: "Look for network loss, slow disks or long JVM pauses."
+      - alert: ZooKeeperRequestsQueued
+        expr: outstanding_requests > 100
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} requests are queued on {{ $labels.instance }}."
+          description: "Look for a slow disk or a client that floods the server."
+      - alert: ZooKeeperFsyncSlow
+        expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "An fsync of the transaction log on {{ $labels.instance }} takes more than 100 ms on average."
+          description: "Put dataLogDir on a disk of its own."
+      - alert: ZooKeeperConnectionsRejected
+        expr: rate(connection_rejected[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps rejecting connections."
+          description: "Look for a client that leaks connections, or raise maxClientCnxns and maxCnxns."
+      - alert: ZooKeeperDigestMismatch
+        expr: increase(digest_mismatches_count[15m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The data tree of {{ $labels.instance }} differs from the one that its transactions were computed on."
+          description: "Read the server log, and check the disk and memory of that host."

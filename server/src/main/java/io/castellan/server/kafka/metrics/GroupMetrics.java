@@ -1,0 +1,125 @@
+package io.castellan.server.kafka.metrics;
+
+import io.castellan.server.kafka.common.GroupLag;
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The metrics of the groups that this broker coordinates: Apache Kafka's, plus the lag of each
+ * group. They report the latest snapshot, which {@link MetricRegistry#refresh} replaces.
+ * Thread-safe.
+ */
+public final class GroupMetrics {
+  private static final String DOMAIN = "kafka.coordinator.group";
+  private static final List<String> STATES =
+      List.of("PreparingRebalance", "CompletingRebalance", "Stable", "Empty", "Dead");
+
+  /** A snapshot, with the sequence number of the refresh that produced it. */
+  private record Refreshed(
+      long sequence, GroupMetricsSnapshot groups, Map<Labels, Long> lagByTopic) {}
+
+  private final GroupMetricsSnapshot.Source source;
+  private final AtomicLong refreshCount = new AtomicLong();
+  private final AtomicReference<Refreshed> latest =
+      new AtomicReference<>(
+          new Refreshed(0, new GroupMetricsSnapshot(Map.of(), 0, List.of()), Map.of()));
+
+  public GroupMetrics(GroupMetricsSnapshot.Source source) {
+    this.source = source;
+  }
+
+  /** Declares the metrics. Offsets and lag have the Prometheus names that kafka_exporter uses. */
+  public void declare(MetricRegistry registry) {
+    registry.onRefresh(this::refresh);
+    MBeanType manager = new MBeanType(DOMAIN, "GroupMetadataManager");
+    registry.gauge(
+        manager.metric("NumGroups", "Groups that this broker coordinates").jmxOnly(),
+        () -> groups().groupCount());
+    registry
+        .forEach(() -> groups().states().entrySet(), entry -> Labels.of("state", entry.getKey()))
+        .gauge(
+            MetricDescriptor.of(
+                "kafka_coordinator_group_groupmetadatamanager_numgroups",
+                "Groups that this broker coordinates, by state"),
+            Map.Entry::getValue);
+    for (String state : STATES) {
+      registry.gauge(
+          manager.metric("NumGroups" + state, "Groups in the state " + state),
+          () -> groups().states().getOrDefault(state, 0));
+    }
+    registry.gauge(manager.metric("NumOffsets", "Committed offsets"), () -> groups().offsetCount());
+
+    registry
+        .forEach(() -> groups().lags(), GroupMetrics::labels)
+        .gauge(
+            MetricDescriptor.of(
+                "kafka_consumergroup_current_offset", "Committed offset of the group"),
+            GroupLag::committedOffset);
+    registry
+        .forEach(
+            () -> groups().lags().stream().filter(GroupLag::isKnown).toList(), GroupMetrics::labels)
+        .gauge(
+            MetricDescriptor.of(
+                "kafka_consumergroup_lag",
+                "Records that the group has not consumed yet; absent while the partition has no leader"),
+            GroupLag::records);
+    registry
+        .forEach(() -> latest().lagByTopic.entrySet(), Map.Entry::getKey)
+        .gauge(
+            new MBeanType(DOMAIN, "ConsumerGroup")
+                .metric("Lag", "Records of a topic that the group has not consumed yet")
+                .jmxOnly(),
+            Map.Entry::getValue);
+  }
+
+  private CompletableFuture<?> refresh() {
+    long sequence = refreshCount.incrementAndGet();
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    source.collect(
+        groups -> {
+          // Concurrent refreshes can finish out of order.
+          latest.accumulateAndGet(
+              new Refreshed(sequence, groups, lagByTopic(groups)),
+              (current, next) -> next.sequence > current.sequence ? next : current);
+          done.complete(null);
+        });
+    return done;
+  }
+
+  private Refreshed latest() {
+    return Objects.requireNonNull(latest.get());
+  }
+
+  private GroupMetricsSnapshot groups() {
+    return latest().groups;
+  }
+
+  private static Map<Labels, Long> lagByTopic(GroupMetricsSnapshot groups) {
+    Map<Labels, Long> sums = new HashMap<>();
+    for (GroupLag lag : groups.lags()) {
+      if (lag.isKnown()) {
+        sums.merge(
+            Labels.NONE.with("group", lag.group()).with("topic", lag.partition().topic()),
+            lag.records(),
+            Long::sum);
+      }
+    }
+    return sums;
+  }
+
+  private static Labels labels(GroupLag lag) {
+    return Labels.of(
+        "consumergroup", lag.group(),
+        "topic", lag.partition().topic(),
+        "partition", Integer.toString(lag.partition().partition()));
+  }
+}

@@ -1,0 +1,147 @@
+package io.castellan.server.kafka.network;
+
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The connection metrics of all listeners. They are kept per listener and event loop, and the event
+ * loop is reported as Apache Kafka's {@code networkProcessor}. Thread-safe.
+ */
+public final class SocketServerMetrics {
+  /**
+   * The maximum number of combinations of listener, event loop and client software that are counted
+   * separately. A limit is needed because clients choose their own software names.
+   */
+  private static final int MAX_SOFTWARE_KEYS = 4_000;
+
+  private static final ClientSoftwareNameAndVersion OTHERS =
+      new ClientSoftwareNameAndVersion("others", "~");
+
+  /** The counters of the connections that one event loop serves for one listener. */
+  static final class Processor {
+    private final String listener;
+    private final String id;
+    final LongAdder opened = new LongAdder();
+    final LongAdder closed = new LongAdder();
+    final LongAdder incomingBytes = new LongAdder();
+    final LongAdder outgoingBytes = new LongAdder();
+    final LongAdder authenticated = new LongAdder();
+    final LongAdder authenticationFailures = new LongAdder();
+
+    private Processor(String listener, int id) {
+      this.listener = listener;
+      this.id = Integer.toString(id);
+    }
+
+    private double openCount() {
+      // Read the closed connections first, so that a concurrent close cannot make this negative.
+      long closedCount = closed.sum();
+      return (double) (opened.sum() - closedCount);
+    }
+  }
+
+  /** The processor and client software that a connection is counted under. */
+  record CountKey(Processor processor, ClientSoftwareNameAndVersion software) {}
+
+  private record ProcessorKey(String listener, Executor eventLoop) {}
+
+  private final Map<ProcessorKey, Processor> processors = new ConcurrentHashMap<>();
+  private final AtomicInteger nextProcessorId = new AtomicInteger();
+  private final Map<CountKey, Integer> connections = new ConcurrentHashMap<>();
+
+  /** Returns the counters for a listener's connections on an event loop. */
+  Processor processor(String listener, Executor eventLoop) {
+    return processors.computeIfAbsent(
+        new ProcessorKey(listener, eventLoop),
+        key -> new Processor(listener, nextProcessorId.getAndIncrement()));
+  }
+
+  /**
+   * Counts a connection under its client software.
+   *
+   * @return the key to pass to {@link #decrement}
+   */
+  CountKey increment(Processor processor, ClientSoftwareNameAndVersion software) {
+    CountKey key = new CountKey(processor, software);
+    if (connections.size() >= MAX_SOFTWARE_KEYS && !connections.containsKey(key)) {
+      key = new CountKey(processor, OTHERS);
+    }
+    connections.merge(key, 1, Integer::sum);
+    return key;
+  }
+
+  /**
+   * Decrements the connection count of a client software, when a connection closes or its client
+   * reports a different software name or version.
+   */
+  void decrement(CountKey key) {
+    connections.computeIfPresent(key, (k, count) -> count == 1 ? null : count - 1);
+  }
+
+  /** Declares the {@code socket-server-metrics}. */
+  public void declareMetrics(MetricRegistry registry) {
+    MBeanType type = new MBeanType("kafka.server", "socket-server-metrics");
+    MetricSet<Processor> each =
+        registry.forEach(
+            processors::values, p -> Labels.of("listener", p.listener, "networkProcessor", p.id));
+    each.gauge(type.attribute("connection-count", "Open connections"), Processor::openCount);
+    each.counter(
+        type.attribute("connection-creation-total", "Connections opened"), "", p -> p.opened.sum());
+    each.counter(
+        type.attribute("connection-close-total", "Connections closed"), "", p -> p.closed.sum());
+    each.counter(
+        type.attribute("incoming-byte-total", "Bytes of requests"), "", p -> p.incomingBytes.sum());
+    each.counter(
+        type.attribute("outgoing-byte-total", "Bytes of responses"),
+        "",
+        p -> p.outgoingBytes.sum());
+    each.counter(
+        type.attribute(
+            "successful-authentication-total", "Connections that authenticated with TLS or SASL"),
+        "",
+        p -> p.authenticated.sum());
+    each.counter(
+        type.attribute(
+            "failed-authentication-total",
+            "Connections that failed the TLS handshake or SASL authentication"),
+        "",
+        p -> p.authenticationFailures.sum());
+
+    String help = "Open connections by client software; a version that starts with ~ is a guess";
+    registry
+        .forEach(
+            connections::entrySet,
+            entry -> labels(entry.getKey()).with("networkProcessor", entry.getKey().processor.id))
+        .gauge(
+            type.attribute("connections", help)
+                .withPrometheusName("kafka_server_socket_server_metrics_connections_software"),
+            Map.Entry::getValue);
+    registry
+        .forEach(() -> connectionsByListener().entrySet(), Map.Entry::getKey)
+        .gauge(
+            MetricDescriptor.of("kafka_server_socket_server_metrics_connections", help),
+            Map.Entry::getValue);
+  }
+
+  private Map<Labels, Integer> connectionsByListener() {
+    Map<Labels, Integer> sums = new HashMap<>();
+    connections.forEach((key, count) -> sums.merge(labels(key), count, Integer::sum));
+    return sums;
+  }
+
+  private static Labels labels(CountKey key) {
+    return Labels.of(
+        "clientSoftwareName", key.software.name(),
+        "clientSoftwareVersion", key.software.version(),
+        "listener", key.processor.listener);
+  }
+}

@@ -1,0 +1,55 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The produce and fetch counters of each topic that has a replica on this broker, and their
+ * broker-wide totals. A topic's counters are dropped with its last replica. Thread-safe.
+ */
+public final class BrokerTopicStats {
+  private final BrokerTopicMetrics allTopics = new BrokerTopicMetrics(null, null);
+  private final Map<String, BrokerTopicMetrics> topics = new ConcurrentHashMap<>();
+
+  BrokerTopicStats() {}
+
+  /**
+   * Returns a topic's counters, which also update the totals. For a topic without a replica on this
+   * broker it returns only the totals, so that clients cannot create counters by naming topics.
+   */
+  public BrokerTopicMetrics topic(@Nullable String topic) {
+    return topic == null ? allTopics : topics.getOrDefault(topic, allTopics);
+  }
+
+  void add(String topic) {
+    topics.computeIfAbsent(topic, name -> new BrokerTopicMetrics(name, allTopics));
+  }
+
+  void remove(String topic) {
+    topics.remove(topic);
+  }
+
+  /** Declares the {@code BrokerTopicMetrics} meters. */
+  void declareMetrics(MetricRegistry registry) {
+    MBeanType type = new MBeanType("kafka.server", "BrokerTopicMetrics");
+    MetricSet<BrokerTopicMetrics> totalsAndTopics =
+        registry.forEach(
+            () -> Stream.concat(Stream.of(allTopics), topics.values().stream()).toList(),
+            metrics -> Labels.of("topic", metrics.topic()));
+    for (BrokerTopicMetrics.Meter meter : BrokerTopicMetrics.Meter.values()) {
+      MetricDescriptor descriptor = type.metric(meter.mbeanName, meter.help);
+      if (meter.isPerTopic()) {
+        totalsAndTopics.counter(descriptor, meter.unit, metrics -> metrics.count(meter));
+      } else {
+        registry.counter(descriptor, meter.unit, () -> allTopics.count(meter));
+      }
+    }
+  }
+}

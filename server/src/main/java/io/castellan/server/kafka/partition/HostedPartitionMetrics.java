@@ -1,0 +1,122 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
+import java.util.function.Predicate;
+
+/**
+ * Declares the metrics of the partitions on this broker. They are read from each partition's
+ * published state, so they cost nothing between scrapes.
+ */
+public final class HostedPartitionMetrics {
+  private HostedPartitionMetrics() {}
+
+  /** Declares the metrics of each partition and each topic, and their broker-wide summaries. */
+  public static void declare(MetricRegistry registry, HostedPartitionRegistry partitions) {
+    MetricSet<HostedPartitionHandle> each =
+        registry.forEach(
+            () -> partitions.all().toList(),
+            partition ->
+                Labels.of(
+                    "topic", partition.topicPartition().topic(),
+                    "partition", Integer.toString(partition.topicPartition().partition())));
+    declareLogs(each);
+    declareReplicas(each);
+    declareSummaries(registry, partitions);
+    partitions.topicStats().declareMetrics(registry);
+  }
+
+  private static void declareLogs(MetricSet<HostedPartitionHandle> each) {
+    MBeanType log = new MBeanType("kafka.log", "Log");
+    each.gauge(log.metric("Size", "Size of the log in bytes"), p -> p.view().sizeInBytes());
+    each.gauge(log.metric("NumLogSegments", "Segments in the log"), p -> p.view().segmentCount());
+    each.gauge(
+        log.metric("LogStartOffset", "First offset in the log"), p -> p.view().logStartOffset());
+    each.gauge(
+        log.metric("LogEndOffset", "Offset of the next record"), p -> p.view().logEndOffset());
+  }
+
+  private static void declareReplicas(MetricSet<HostedPartitionHandle> each) {
+    MBeanType type = new MBeanType("kafka.cluster", "Partition");
+    each.gauge(
+        type.metric("UnderReplicated", "1 on the leader if a replica is outside the ISR"),
+        p -> isUnderReplicated(p) ? 1 : 0);
+    each.gauge(
+        type.metric(
+            "UnderMinIsr", "1 on the leader if the ISR is smaller than min.insync.replicas"),
+        p -> isUnderMinIsr(p) ? 1 : 0);
+    each.gauge(
+        type.metric("AtMinIsr", "1 on the leader if the ISR size equals min.insync.replicas"),
+        p -> isAtMinIsr(p) ? 1 : 0);
+    each.gauge(
+        type.metric("InSyncReplicasCount", "Size of the ISR on the leader, otherwise 0"),
+        p -> p.role().isLeader() ? p.role().isr().size() : 0);
+    each.gauge(
+        type.metric("ReplicasCount", "Number of replicas on the leader, otherwise 0"),
+        p -> p.role().isLeader() ? p.role().replicas().size() : 0);
+    each.gauge(
+        type.metric(
+            "LastStableOffsetLag", "Offsets between the last stable offset and the high watermark"),
+        p -> {
+          LogView view = p.view();
+          return view.highWatermark() - view.lastStableOffset();
+        });
+  }
+
+  private static void declareSummaries(
+      MetricRegistry registry, HostedPartitionRegistry partitions) {
+    MBeanType type = new MBeanType("kafka.server", "ReplicaManager");
+    registry.gauge(
+        type.metric("PartitionCount", "Replicas on this broker"),
+        () -> count(partitions, p -> true));
+    registry.gauge(
+        type.metric("LeaderCount", "Partitions that this broker leads"),
+        () -> count(partitions, p -> p.role().isLeader()));
+    registry.gauge(
+        type.metric(
+            "UnderReplicatedPartitions",
+            "Partitions led by this broker that have a replica outside the ISR"),
+        () -> count(partitions, HostedPartitionMetrics::isUnderReplicated));
+    registry.gauge(
+        type.metric(
+            "UnderMinIsrPartitionCount",
+            "Partitions led by this broker whose ISR is smaller than min.insync.replicas"),
+        () -> count(partitions, HostedPartitionMetrics::isUnderMinIsr));
+    registry.gauge(
+        type.metric(
+            "AtMinIsrPartitionCount",
+            "Partitions led by this broker whose ISR size equals min.insync.replicas"),
+        () -> count(partitions, HostedPartitionMetrics::isAtMinIsr));
+    registry.gauge(
+        type.metric(
+            "ReassigningPartitions", "Partitions led by this broker that are being reassigned"),
+        () -> count(partitions, p -> p.role().isLeader() && p.role().isReassigning()));
+  }
+
+  private static int count(
+      HostedPartitionRegistry partitions, Predicate<HostedPartitionHandle> filter) {
+    return (int) partitions.all().filter(filter).count();
+  }
+
+  private static boolean isUnderReplicated(HostedPartitionHandle partition) {
+    PartitionRole role = partition.role();
+    return role.isLeader() && role.isUnderReplicated();
+  }
+
+  private static boolean isUnderMinIsr(HostedPartitionHandle partition) {
+    PartitionRole role = partition.role();
+    return role.isLeader() && role.isr().size() < minIsr(partition, role);
+  }
+
+  private static boolean isAtMinIsr(HostedPartitionHandle partition) {
+    PartitionRole role = partition.role();
+    return role.isLeader() && role.isr().size() == minIsr(partition, role);
+  }
+
+  private static int minIsr(HostedPartitionHandle partition, PartitionRole role) {
+    return role.effectiveMinIsr(partition.config().minInsyncReplicas());
+  }
+}

@@ -1,0 +1,13 @@
+package io.castellan.server.metrics;
+
+/** The readable side of a histogram. Thread-safe. */
+public interface Distribution {
+  /** Returns the statistics of the recorded values. */
+  SummaryMetricSnapshot read();
+
+  /**
+   * Advances the window of recent values that percentiles cover. Called by one thread, every {@link
+   * MetricRegistry#WINDOW_STEP_MS}.
+   */
+  void advanceWindow();
+}

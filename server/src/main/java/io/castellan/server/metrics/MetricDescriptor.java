@@ -1,0 +1,46 @@
+package io.castellan.server.metrics;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names and description of a metric.
+ *
+ * @param mbeanType the MBean's domain and type, or null if the metric is not exported over JMX
+ * @param isAttribute whether {@code name} is an MBean attribute, rather than part of an MBean name
+ * @param prometheusName the name for Prometheus; null to derive it from the other names, or empty
+ *     if the metric is not exported to Prometheus
+ * @param alias a second name for Prometheus, or null
+ */
+public record MetricDescriptor(
+    String name,
+    String help,
+    @Nullable MBeanType mbeanType,
+    boolean isAttribute,
+    @Nullable String prometheusName,
+    @Nullable String alias) {
+
+  /** Describes a metric without an MBean, which is exported under exactly this name. */
+  public static MetricDescriptor of(String name, String help) {
+    return new MetricDescriptor(name, help, null, false, name, null);
+  }
+
+  /** Returns a copy with a Prometheus name that is not derived from the MBean name. */
+  public MetricDescriptor withPrometheusName(String newName) {
+    return new MetricDescriptor(name, help, mbeanType, isAttribute, newName, alias);
+  }
+
+  /** Returns a copy that Prometheus also gets under a second name. */
+  public MetricDescriptor withAlias(String secondName) {
+    return new MetricDescriptor(name, help, mbeanType, isAttribute, prometheusName, secondName);
+  }
+
+  /** Returns a copy that is exported only over JMX. */
+  public MetricDescriptor jmxOnly() {
+    return withPrometheusName("");
+  }
+
+  /** Returns the MBean name without the labels, or null if the metric has no MBean. */
+  public @Nullable String mbeanName() {
+    return mbeanType == null ? null : mbeanType + (isAttribute ? "" : ",name=" + name);
+  }
+}

@@ -1,0 +1,106 @@
+package io.castellan.server.metrics;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/**
+ * Metrics that have one time series for each of a changing set of entities, such as partitions. The
+ * entities are listed whenever the metrics are read, so the series of an entity that no longer
+ * exists disappear without being unregistered.
+ *
+ * @param <E> the entity type
+ */
+public final class MetricSet<E> {
+  /**
+   * One metric of a set.
+   *
+   * @param unit what a counter counts, which JMX reports as {@code EventType}
+   * @param source returns an entity's {@link Number}, {@link String}, {@link TimeShare} or {@link
+   *     Distribution}, or a {@link Supplier} of a number that is slow to compute
+   */
+  public record Metric<E>(
+      MetricDescriptor descriptor, MetricType type, String unit, Function<E, ?> source) {
+    /** Returns the current value for an entity. A distribution is returned as its snapshot. */
+    public Object read(E entity) {
+      Object value = source.apply(entity);
+      return value instanceof Distribution distribution ? distribution.read() : value;
+    }
+  }
+
+  private final MetricRegistry registry;
+  private final Supplier<? extends Collection<E>> entities;
+  private final Function<E, Labels> labels;
+  private final List<Metric<E>> metrics = new CopyOnWriteArrayList<>();
+
+  MetricSet(
+      MetricRegistry registry,
+      Supplier<? extends Collection<E>> entities,
+      Function<E, Labels> labels) {
+    this.registry = registry;
+    this.entities = entities;
+    this.labels = labels;
+  }
+
+  /** Declares a gauge. JMX reports the value's own type, which should match Apache Kafka's. */
+  public void gauge(MetricDescriptor descriptor, Function<E, ?> value) {
+    add(descriptor, MetricType.GAUGE, "", value);
+  }
+
+  /**
+   * Declares a counter.
+   *
+   * @param unit what is counted, such as {@code bytes}
+   */
+  public void counter(MetricDescriptor descriptor, String unit, ToLongFunction<E> count) {
+    add(descriptor, MetricType.COUNTER, unit, count::applyAsLong);
+  }
+
+  /** Declares a histogram of durations that are recorded in microseconds. */
+  public void histogram(MetricDescriptor descriptor, Function<E, Distribution> micros) {
+    add(descriptor, MetricType.HISTOGRAM, "", micros);
+  }
+
+  void add(MetricDescriptor descriptor, MetricType type, String unit, Function<E, ?> source) {
+    registry.claim(descriptor);
+    metrics.add(new Metric<>(descriptor, type, unit, source));
+  }
+
+  public List<Metric<E>> metrics() {
+    return Collections.unmodifiableList(metrics);
+  }
+
+  /** Returns the current entities by their labels. Of entities with equal labels, one is kept. */
+  public Map<Labels, E> entities() {
+    Map<Labels, E> byLabels = new LinkedHashMap<>();
+    for (E entity : entities.get()) {
+      byLabels.putIfAbsent(labels.apply(entity), entity);
+    }
+    return byLabels;
+  }
+
+  void readInto(List<MetricsSnapshot.Family> families) {
+    Map<Labels, E> current = entities();
+    for (Metric<E> metric : metrics) {
+      List<MetricsSnapshot.Sample> samples = new ArrayList<>(current.size());
+      current.forEach(
+          (key, entity) -> samples.add(new MetricsSnapshot.Sample(key, metric.read(entity))));
+      families.add(new MetricsSnapshot.Family(metric.descriptor, metric.type, samples));
+    }
+  }
+
+  void advanceWindows() {
+    for (Metric<E> metric : metrics) {
+      if (metric.type.isDistribution()) {
+        entities.get().forEach(e -> ((Distribution) metric.source.apply(e)).advanceWindow());
+      }
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package io.castellan.server.metrics.jmx;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Computes the exponentially weighted moving average rates of Apache Kafka's meters from a
+ * monotonic counter. Ticked on the MBean lane and read by JMX threads.
+ */
+final class EwmaMeter {
+  /** The interval at which {@link #tick} should be called. */
+  static final long TICK_MS = 5000;
+
+  /**
+   * The minimum time between two updates of the rates. A shorter interval gives no meaningful rate.
+   */
+  private static final double MIN_TICK_SECONDS = 1;
+
+  private static final double ONE_MINUTE_ALPHA = alpha(1);
+  private static final double FIVE_MINUTE_ALPHA = alpha(5);
+  private static final double FIFTEEN_MINUTE_ALPHA = alpha(15);
+
+  private final LongSupplier count;
+  private final long startNanos;
+  private final long initialCount;
+  private long lastCount;
+  private long lastTickNanos;
+  private boolean initialized;
+  private volatile double meanRate;
+  private volatile double oneMinuteRate;
+  private volatile double fiveMinuteRate;
+  private volatile double fifteenMinuteRate;
+
+  /**
+   * Creates a meter.
+   *
+   * @param count supplies the total so far; must be thread-safe
+   * @param initialCount the part of the total that the rates leave out
+   * @param nowNanos the monotonic time
+   */
+  EwmaMeter(LongSupplier count, long initialCount, long nowNanos) {
+    this.count = count;
+    this.startNanos = nowNanos;
+    this.lastTickNanos = nowNanos;
+    this.initialCount = initialCount;
+    this.lastCount = initialCount;
+  }
+
+  private static double alpha(int minutes) {
+    return 1 - Math.exp(-TICK_MS / 60_000.0 / minutes);
+  }
+
+  /**
+   * Updates the rates. Does nothing if too little time has passed, as for a meter that was just
+   * created.
+   */
+  void tick(long nowNanos) {
+    double seconds = seconds(nowNanos - lastTickNanos);
+    if (seconds < MIN_TICK_SECONDS) {
+      return;
+    }
+    long currentCount = count.getAsLong();
+    double rate = Math.max(0, currentCount - lastCount) / seconds;
+    oneMinuteRate = initialized ? oneMinuteRate + ONE_MINUTE_ALPHA * (rate - oneMinuteRate) : rate;
+    fiveMinuteRate =
+        initialized ? fiveMinuteRate + FIVE_MINUTE_ALPHA * (rate - fiveMinuteRate) : rate;
+    fifteenMinuteRate =
+        initialized ? fifteenMinuteRate + FIFTEEN_MINUTE_ALPHA * (rate - fifteenMinuteRate) : rate;
+    meanRate = Math.max(0, currentCount - initialCount) / seconds(nowNanos - startNanos);
+    lastCount = currentCount;
+    lastTickNanos = nowNanos;
+    initialized = true;
+  }
+
+  private static double seconds(long nanos) {
+    return (double) nanos / TimeUnit.SECONDS.toNanos(1);
+  }
+
+  double meanRate() {
+    return meanRate;
+  }
+
+  double oneMinuteRate() {
+    return oneMinuteRate;
+  }
+
+  double fiveMinuteRate() {
+    return fiveMinuteRate;
+  }
+
+  double fifteenMinuteRate() {
+    return fifteenMinuteRate;
+  }
+}

@@ -1,0 +1,132 @@
+package io.castellan.server.metrics.jmx;
+
+import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.MetricSet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Exports a registry's metrics as MBeans once an MBean server exists, and adds and removes MBeans
+ * as partitions, groups and clients come and go. Owned by the lane passed to it, on which the
+ * registry's entities must be readable.
+ */
+public final class JmxExporter implements AutoCloseable {
+  /**
+   * How often to check whether an MBean server has been created. The interval is short enough that
+   * the MBeans are registered before a newly attached JMX client sends its first query.
+   */
+  private static final long SERVER_POLL_MS = 200;
+
+  /**
+   * The interval of the periodic MBean update. It registers MBeans that no event announces, such as
+   * the request metrics of an API version that was just used for the first time.
+   */
+  private static final long UPDATE_INTERVAL_MS = 1000;
+
+  /**
+   * How long a requested MBean update is delayed, so that several changes in quick succession share
+   * one update.
+   */
+  private static final long UPDATE_DELAY_MS = 20;
+
+  /** The minimum wait between two calls of {@link MetricRegistry#refresh}. */
+  private static final long REFRESH_MS = 5_000;
+
+  /**
+   * The minimum wait between refreshes, as a multiple of the time that the last one took. This
+   * limits the cost on a broker with many groups.
+   */
+  private static final long REFRESH_BACKOFF_FACTOR = 50;
+
+  private final MetricRegistry registry;
+  private final Lane lane;
+  private final MBeanRegistry mbeans = new MBeanRegistry();
+  private final List<MetricSetMBeans<?>> exported = new ArrayList<>();
+  private final AtomicBoolean updateScheduled = new AtomicBoolean();
+  private volatile long refreshAtMs = Long.MIN_VALUE;
+  private long lastTickMs;
+  private boolean closed;
+
+  /** Creates an exporter, which does nothing until {@link #start}. */
+  public JmxExporter(MetricRegistry registry, Lane lane) {
+    this.registry = registry;
+    this.lane = lane;
+  }
+
+  /** Starts polling for an MBean server. May be called from any thread. */
+  public void start() {
+    lane.execute(this::poll);
+  }
+
+  /**
+   * Schedules a prompt update, because a client may query a topic's MBeans right after creating it.
+   * May be called from any thread.
+   */
+  public void requestUpdate() {
+    if (updateScheduled.compareAndSet(false, true)) {
+      lane.execute(() -> lane.schedule(UPDATE_DELAY_MS, this::runRequestedUpdate));
+    }
+  }
+
+  private void runRequestedUpdate() {
+    updateScheduled.set(false);
+    if (!closed && MBeanRegistry.isJmxActive()) {
+      update();
+    }
+  }
+
+  private void poll() {
+    if (closed) {
+      return;
+    }
+    if (!MBeanRegistry.isJmxActive()) {
+      lane.schedule(SERVER_POLL_MS, this::poll);
+      return;
+    }
+    update();
+    long nowMs = lane.clock().monotonicMs();
+    if (nowMs >= refreshAtMs) {
+      refresh(nowMs);
+    }
+    if (nowMs - lastTickMs >= EwmaMeter.TICK_MS) {
+      lastTickMs = nowMs;
+      long nowNanos = lane.clock().nanoTime();
+      exported.forEach(set -> set.tick(nowNanos));
+    }
+    lane.schedule(UPDATE_INTERVAL_MS, this::poll);
+  }
+
+  private void update() {
+    List<MetricSet<?>> sets = registry.sets();
+    for (MetricSet<?> added : sets.subList(exported.size(), sets.size())) {
+      exported.add(new MetricSetMBeans<>(added, mbeans));
+    }
+    long nowNanos = lane.clock().nanoTime();
+    exported.forEach(set -> set.update(nowNanos));
+  }
+
+  private void refresh(long startMs) {
+    refreshAtMs = Long.MAX_VALUE;
+    var unused =
+        registry
+            .refresh()
+            .whenComplete(
+                (done, failure) -> {
+                  long nowMs = lane.clock().monotonicMs();
+                  refreshAtMs =
+                      nowMs + Math.max(REFRESH_MS, REFRESH_BACKOFF_FACTOR * (nowMs - startMs));
+                });
+  }
+
+  /** Unregisters all MBeans. Must be called while the lane is still running. */
+  @Override
+  public void close() {
+    lane.execute(
+        () -> {
+          closed = true;
+          mbeans.clear();
+        });
+  }
+}

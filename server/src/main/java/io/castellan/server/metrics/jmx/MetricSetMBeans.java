@@ -1,0 +1,118 @@
+package io.castellan.server.metrics.jmx;
+
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MetricSet;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
+import javax.management.MalformedObjectNameException;
+import javax.management.ObjectName;
+
+/** Keeps the MBeans of one {@link MetricSet} in line with its entities. Owned by one lane. */
+final class MetricSetMBeans<E> {
+  /** The label values that Apache Kafka does not quote in an MBean name. */
+  private static final Pattern UNQUOTED = Pattern.compile("[\\w-%. \t]*");
+
+  private final MetricSet<E> set;
+  private final MBeanRegistry mbeans;
+
+  /** The metrics that each MBean of an entity shows, by the MBean's name without labels. */
+  private final Map<String, List<MetricSet.Metric<E>>> metricsByMBean = new LinkedHashMap<>();
+
+  private final Map<Labels, Registration> registrations = new HashMap<>();
+  private boolean updatedBefore;
+
+  /** The MBeans of one entity. JMX threads read {@link #entity}. */
+  private final class Registration {
+    final List<ObjectName> names = new ArrayList<>();
+    final List<EwmaMeter> meters = new ArrayList<>();
+    volatile E entity;
+
+    Registration(E entity) {
+      this.entity = entity;
+    }
+  }
+
+  MetricSetMBeans(MetricSet<E> set, MBeanRegistry mbeans) {
+    this.set = set;
+    this.mbeans = mbeans;
+    for (MetricSet.Metric<E> metric : set.metrics()) {
+      String name = metric.descriptor().mbeanName();
+      if (name != null) {
+        metricsByMBean.computeIfAbsent(name, key -> new ArrayList<>()).add(metric);
+      }
+    }
+  }
+
+  /** Registers the MBeans of new entities, and unregisters those of entities that are gone. */
+  void update(long nowNanos) {
+    if (metricsByMBean.isEmpty()) {
+      return;
+    }
+    Map<Labels, E> current = set.entities();
+    registrations
+        .entrySet()
+        .removeIf(
+            entry -> {
+              boolean gone = !current.containsKey(entry.getKey());
+              if (gone) {
+                entry.getValue().names.forEach(mbeans::unregister);
+              }
+              return gone;
+            });
+    current.forEach(
+        (labels, entity) ->
+            registrations.computeIfAbsent(labels, key -> register(labels, entity, nowNanos))
+                    .entity =
+                entity);
+    updatedBefore = true;
+  }
+
+  /** Updates the moving averages of all meters. */
+  void tick(long nowNanos) {
+    registrations.values().forEach(entry -> entry.meters.forEach(meter -> meter.tick(nowNanos)));
+  }
+
+  private Registration register(Labels labels, E entity, long nowNanos) {
+    Registration registration = new Registration(entity);
+    Function<LongSupplier, EwmaMeter> newMeter =
+        count -> {
+          // An entity that has just appeared has counted only recent events, such as the first
+          // occurrence of an error, so its rates include them.
+          EwmaMeter meter = new EwmaMeter(count, updatedBefore ? 0 : count.getAsLong(), nowNanos);
+          registration.meters.add(meter);
+          return meter;
+        };
+    StringBuilder keyProperties = new StringBuilder();
+    labels.forEach(
+        (name, value) ->
+            keyProperties
+                .append(',')
+                .append(name)
+                .append('=')
+                .append(UNQUOTED.matcher(value).matches() ? value : ObjectName.quote(value)));
+    metricsByMBean.forEach(
+        (mbeanName, metrics) -> {
+          MetricAttributes attributes = new MetricAttributes(newMeter);
+          metrics.forEach(metric -> attributes.add(metric, () -> metric.read(registration.entity)));
+          ObjectName name = objectName(mbeanName + keyProperties);
+          registration.names.add(name);
+          mbeans.register(
+              name, new ReadOnlyMBean(metrics.get(0).descriptor().help(), attributes.toMap()));
+        });
+    return registration;
+  }
+
+  private static ObjectName objectName(String name) {
+    try {
+      return new ObjectName(name);
+    } catch (MalformedObjectNameException e) {
+      throw new IllegalArgumentException(name, e);
+    }
+  }
+}

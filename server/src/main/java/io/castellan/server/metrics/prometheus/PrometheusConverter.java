@@ -1,0 +1,110 @@
+package io.castellan.server.metrics.prometheus;
+
+import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MetricsSnapshot;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
+import io.castellan.server.metrics.TimeShare;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Converts the metrics of a registry to Prometheus metric families. */
+final class PrometheusConverter {
+  private static final double MICROS_PER_MILLI = 1000;
+
+  /** The quantiles of Apache ZooKeeper's Prometheus provider. */
+  private static final List<String> BASIC_QUANTILES = List.of("0.5");
+
+  private static final List<String> ADVANCED_QUANTILES = List.of("0.5", "0.9", "0.99");
+
+  /** The quantiles of Apache Kafka's histograms, spelled as jmx_exporter's usual rules do. */
+  private static final List<String> KAFKA_QUANTILES =
+      List.of("0.50", "0.75", "0.95", "0.98", "0.99", "0.999");
+
+  /** The histogram whose median is also labelled {@code 0.5}, which existing queries rely on. */
+  private static final String REQUEST_TIME = "kafka_network_requestmetrics_totaltimems";
+
+  private final PrometheusFamilies out;
+
+  PrometheusConverter(PrometheusFamilies out) {
+    this.out = out;
+  }
+
+  /** Adds every metric that has a Prometheus name. */
+  void add(MetricsSnapshot snapshot) {
+    for (MetricsSnapshot.Family family : snapshot.families()) {
+      add(PrometheusNames.of(family.descriptor(), family.type()), family);
+    }
+  }
+
+  /** Adds the metrics that have an alias once more, under that name. */
+  void addAliases(MetricsSnapshot snapshot) {
+    snapshot.families().forEach(family -> add(family.descriptor().alias(), family));
+  }
+
+  private void add(@Nullable String name, MetricsSnapshot.Family family) {
+    if (name == null) {
+      return;
+    }
+    String help = family.descriptor().help();
+    switch (family.type()) {
+      case GAUGE, TIME_SHARE -> addNumbers(out.gauge(name, help), family);
+      case COUNTER -> addNumbers(out.counter(name, help), family);
+      case HISTOGRAM, TIMER -> addHistograms(name, help, family);
+      case BASIC_SUMMARY -> addSummaries(out.summary(name, help), family, BASIC_QUANTILES);
+      case ADVANCED_SUMMARY -> addSummaries(out.summary(name, help), family, ADVANCED_QUANTILES);
+    }
+  }
+
+  private static void addNumbers(PrometheusFamilies.Family target, MetricsSnapshot.Family family) {
+    for (MetricsSnapshot.Sample sample : family.samples()) {
+      Object value = sample.value();
+      target.add(
+          sample.labels(),
+          value instanceof TimeShare share ? share.ratio() : ((Number) value).doubleValue());
+    }
+  }
+
+  /** Adds a gauge of quantiles and a separate counter, which is what jmx_exporter produces. */
+  private void addHistograms(String name, String help, MetricsSnapshot.Family family) {
+    PrometheusFamilies.Family quantiles = out.gauge(name, help);
+    PrometheusFamilies.Family counts = out.counter(name + "_count", "Number of values in " + name);
+    for (MetricsSnapshot.Sample sample : family.samples()) {
+      SummaryMetricSnapshot micros = (SummaryMetricSnapshot) sample.value();
+      if (micros.count() == 0 && !sample.labels().isEmpty()) {
+        // Most of the APIs are never used, and each would add seven series.
+        continue;
+      }
+      counts.add(sample.labels(), (double) micros.count());
+      KAFKA_QUANTILES.forEach(quantile -> addMillis(quantiles, sample.labels(), quantile, micros));
+      if (name.equals(REQUEST_TIME)) {
+        addMillis(quantiles, sample.labels(), "0.5", micros);
+      }
+    }
+  }
+
+  private static void addMillis(
+      PrometheusFamilies.Family target,
+      Labels labels,
+      String quantile,
+      SummaryMetricSnapshot micros) {
+    target.add(
+        labels.with("quantile", quantile),
+        micros.percentile(Double.parseDouble(quantile)) / MICROS_PER_MILLI);
+  }
+
+  private static void addSummaries(
+      PrometheusFamilies.Family target, MetricsSnapshot.Family family, List<String> quantiles) {
+    for (MetricsSnapshot.Sample sample : family.samples()) {
+      SummaryMetricSnapshot summary = (SummaryMetricSnapshot) sample.value();
+      for (String quantile : quantiles) {
+        target.add(
+            sample.labels().with("quantile", quantile),
+            summary.recentCount() == 0
+                ? Double.NaN
+                : (double) summary.percentile(Double.parseDouble(quantile)));
+      }
+      target.add("_count", sample.labels(), (double) summary.count());
+      target.add("_sum", sample.labels(), (double) summary.sum());
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.castellan.server.metrics.prometheus;
+
+import io.castellan.server.http.HttpListener;
+import io.castellan.server.http.HttpRequestContext;
+import io.castellan.server.metrics.MetricsSource;
+import io.castellan.server.net.BlockingTaskThreadPools;
+import io.castellan.server.net.NettyTransport;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An HTTP listener that serves one server's metrics at {@code GET /metrics}. */
+public final class PrometheusEndpoint implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(PrometheusEndpoint.class);
+
+  private static final String PATH = "/metrics";
+  private static final long IDLE_TIMEOUT_MS = 30_000;
+  private static final int OK = 200;
+  private static final int NOT_FOUND = 404;
+  private static final int METHOD_NOT_ALLOWED = 405;
+  private static final int INTERNAL_SERVER_ERROR = 500;
+
+  private final MetricsSource metrics;
+  private final boolean includeJvmMetrics;
+  private final HttpListener listener;
+
+  /**
+   * Binds the port and starts serving.
+   *
+   * @throws IOException if the port cannot be bound; the message includes the address
+   */
+  public PrometheusEndpoint(
+      NettyTransport transport,
+      InetSocketAddress address,
+      MetricsSource metrics,
+      boolean includeJvmMetrics)
+      throws IOException {
+    this.metrics = metrics;
+    this.includeJvmMetrics = includeJvmMetrics;
+    this.listener = HttpListener.bind(transport, address, IDLE_TIMEOUT_MS, this::handle);
+  }
+
+  /** Returns the bound address. */
+  public InetSocketAddress address() {
+    return listener.address();
+  }
+
+  private void handle(HttpRequestContext request) {
+    if (!request.path().equals(PATH)) {
+      request.respond(NOT_FOUND, "text/plain", "Not found. Metrics are served at " + PATH + "\n");
+      return;
+    }
+    switch (request.method()) {
+      case "GET", "HEAD" -> scrape(request);
+      default -> request.respond(METHOD_NOT_ALLOWED, null, "");
+    }
+  }
+
+  private void scrape(HttpRequestContext request) {
+    var unused =
+        metrics
+            .read()
+            .thenApplyAsync(
+                snapshot -> PrometheusExposition.format(snapshot, includeJvmMetrics),
+                BlockingTaskThreadPools.cpu())
+            .whenComplete(
+                (text, failure) -> {
+                  if (failure == null) {
+                    request.respond(OK, PrometheusExposition.CONTENT_TYPE, text);
+                  } else {
+                    log.error("Failed to read the metrics for a Prometheus scrape", failure);
+                    request.respond(INTERNAL_SERVER_ERROR, null, "");
+                  }
+                });
+  }
+
+  @Override
+  public void close() {
+    listener.close();
+  }
+}

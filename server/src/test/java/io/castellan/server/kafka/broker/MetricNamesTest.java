@@ -1,0 +1,148 @@
+package io.castellan.server.kafka.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.kafka.metrics.BrokerMetricsAddress;
+import io.castellan.server.metrics.MetricsTestWorkload;
+import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.management.JMException;
+import javax.management.MBeanAttributeInfo;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Checks the names of all metrics against the first release and against the documentation. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class MetricNamesTest {
+  private static final Path PAGE = Path.of("..", "docs", "metrics.md");
+  private static final String UPDATE = "castellan.docs.update";
+  private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
+
+  private final MBeanServer mbeans = ManagementFactory.getPlatformMBeanServer();
+  private SingleBrokerTestCluster cluster;
+  private MetricsTestWorkload workload;
+
+  @BeforeAll
+  void startCluster(@TempDir Path dir) throws Exception {
+    System.setProperty(BrokerMetricsAddress.PORT_PROPERTY, "0");
+    System.setProperty(BrokerMetricsAddress.HOST_PROPERTY, "127.0.0.1");
+    try {
+      cluster = new SingleBrokerTestCluster(dir);
+    } finally {
+      System.clearProperty(BrokerMetricsAddress.PORT_PROPERTY);
+      System.clearProperty(BrokerMetricsAddress.HOST_PROPERTY);
+    }
+    workload = new MetricsTestWorkload(cluster.bootstrap());
+  }
+
+  @AfterAll
+  void stopCluster() {
+    workload.close();
+    cluster.close();
+  }
+
+  @Test
+  void everyReleasedPrometheusSeriesIsStillExported() throws IOException {
+    Set<String> missing = new TreeSet<>(released("released-prometheus-series.txt"));
+    scrape()
+        .lines()
+        .filter(line -> !line.startsWith("#"))
+        .forEach(
+            line -> {
+              StringBuilder series = new StringBuilder(line.split("[{ ]", 2)[0]);
+              for (Matcher label = LABEL.matcher(line); label.find(); ) {
+                series.append(' ').append(label.group(1));
+                series.append(label.group(1).equals("quantile") ? "=" + label.group(2) : "");
+              }
+              missing.remove(series.toString());
+            });
+    assertEquals(Set.of(), missing);
+  }
+
+  @Test
+  void everyReleasedMBeanAttributeKeepsItsNameAndType() throws Exception {
+    List<String> missing = new ArrayList<>(released("released-mbeans.txt"));
+    long deadline = System.nanoTime() + ThreeBrokerTestCluster.TIMEOUT_NANOS;
+    while (!missing.isEmpty() && System.nanoTime() < deadline) {
+      missing.removeIf(this::isRegistered);
+      TimeUnit.MILLISECONDS.sleep(20);
+    }
+    assertEquals(List.of(), missing);
+  }
+
+  @Test
+  void scrapeOfBothServersHasNoDuplicateFamilyOrSeries() {
+    List<String> keys =
+        scrape()
+            .lines()
+            .map(line -> line.startsWith("#") ? line : line.substring(0, line.lastIndexOf(' ')))
+            .toList();
+    Set<String> seen = new HashSet<>();
+    assertEquals(List.of(), keys.stream().filter(key -> !seen.add(key)).toList());
+    assertTrue(
+        seen.containsAll(
+            List.of("jvm_threads_current", "znode_count", "zookeeper_outstandingrequests")));
+  }
+
+  @Test
+  void metricReferenceMatchesTheRegistries() throws IOException {
+    String page =
+        MetricReferencePage.render(
+            cluster.brokerMetrics().read().join(), cluster.zooKeeperMetrics().read().join());
+    if (Boolean.getBoolean(UPDATE)) {
+      Files.writeString(PAGE, page);
+    }
+    assertEquals(page, Files.readString(PAGE), "run with -D" + UPDATE + "=true");
+  }
+
+  private String scrape() {
+    return PrometheusExposition.scrape(
+        List.of(cluster.brokerMetrics(), cluster.zooKeeperMetrics()));
+  }
+
+  /** Returns whether the MBean on a line of the list exists with all of its attributes. */
+  private boolean isRegistered(String line) {
+    List<String> words = List.of(line.split(" ", -1));
+    try {
+      Set<String> attributes = new HashSet<>();
+      for (ObjectName name : mbeans.queryNames(new ObjectName(words.get(0)), null)) {
+        for (MBeanAttributeInfo attribute : mbeans.getMBeanInfo(name).getAttributes()) {
+          attributes.add(attribute.getName() + ":" + attribute.getType().replace("java.lang.", ""));
+        }
+      }
+      return attributes.containsAll(words.subList(1, words.size()));
+    } catch (JMException e) {
+      throw new AssertionError(line, e);
+    }
+  }
+
+  private static List<String> released(String resource) throws IOException {
+    try (InputStream in =
+        Objects.requireNonNull(MetricNamesTest.class.getResourceAsStream(resource))) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> !line.startsWith("#"))
+          .toList();
+    }
+  }
+}
