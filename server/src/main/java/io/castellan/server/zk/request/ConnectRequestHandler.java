@@ -43,7 +43,10 @@ final class ConnectRequestHandler {
     int timeoutMs = clients.config().clampTimeoutMs(request.timeoutMs());
     if (request.sessionId() == 0) {
       createSession(timeoutMs, request.readOnly(), reply);
-    } else if (ZkSessionPassword.isValid(request.sessionId(), request.password())) {
+      return;
+    }
+    ensemble.metrics().onSessionResumeRequest();
+    if (ZkSessionPassword.isValid(request.sessionId(), request.password())) {
       resumeSession(request, timeoutMs, reply);
     } else {
       sendSessionExpired(request, reply);
@@ -97,7 +100,6 @@ final class ConnectRequestHandler {
   }
 
   private void resumeSession(Connect.Request request, int timeoutMs, OneShotResponseHandle reply) {
-    ensemble.metrics().onSessionResumeRequest();
     long id = request.sessionId();
     TrackedZkSession existing = ensemble.sessions().find(id);
     if (existing != null && existing.isLocal()) {
