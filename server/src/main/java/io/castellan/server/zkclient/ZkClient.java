@@ -181,6 +181,26 @@ public final class ZkClient implements AutoCloseable {
         callback);
   }
 
+  /**
+   * Lists a node's children without keeping their names, for a list that may be very large.
+   *
+   * @param visitor receives each name, in no particular order, on the client's event loop
+   * @param callback receives the number of children
+   */
+  public void forEachChild(
+      String path, Consumer<String> visitor, Consumer<ZkOperationResult<Integer>> callback) {
+    GetChildren.Request request = new GetChildren.Request(chroot.absolute(path), false);
+    Function<JuteReader, Integer> readNames =
+        reader -> {
+          int count = Math.max(0, reader.readInt("children count"));
+          for (int i = 0; i < count; i++) {
+            visitor.accept(reader.readString("children"));
+          }
+          return count;
+        };
+    submit(OpCode.GET_CHILDREN, request::write, readNames, null, callback);
+  }
+
   /** Reads a node's ACL. */
   public void getAcl(String path, Consumer<ZkOperationResult<GetAcl.Response>> callback) {
     GetAcl.Request request = new GetAcl.Request(chroot.absolute(path));
@@ -228,6 +248,11 @@ public final class ZkClient implements AutoCloseable {
    */
   public boolean closeAndConfirm() {
     return session.close();
+  }
+
+  /** Closes the session without waiting for the response. May be called on any thread. */
+  public void closeAsync() {
+    session.closeAsync();
   }
 
   /**

@@ -152,6 +152,16 @@ final class ZkClientSession {
     return false;
   }
 
+  /** Like {@link #close}, but returns at once. */
+  void closeAsync() {
+    try {
+      loop.execute(this::beginClose);
+      loop.schedule(this::finishClose, 1, TimeUnit.SECONDS);
+    } catch (RejectedExecutionException loopEnded) {
+      // The event loop has shut down, so the session is left for the server to expire.
+    }
+  }
+
   /** Closes the connection but not the session, which remains on the server until it expires. */
   void abandon() {
     try {
@@ -416,7 +426,7 @@ final class ZkClientSession {
 
   private void expire() {
     log.warn(
-        "The broker's ZooKeeper session expired server={} session=0x{}",
+        "The ZooKeeper session expired server={} session=0x{}",
         servers.description(),
         Long.toHexString(sessionId));
     sessionId = 0;
@@ -450,8 +460,8 @@ final class ZkClientSession {
 
   private void failAuthentication(ZkClientConnection source) {
     log.error(
-        "ZooKeeper rejected this client's credentials. Check the Client section of the JAAS file"
-            + " server={}",
+        "ZooKeeper rejected this client's credentials. A broker takes them from the Client section"
+            + " of the JAAS file, and the console from its user server={}",
         source.peer());
     finalError = KeeperError.AUTH_FAILED;
     failAll(sent, KeeperError.AUTH_FAILED);

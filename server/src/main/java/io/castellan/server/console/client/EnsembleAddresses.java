@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the client addresses of an ensemble's members. */
 final class EnsembleAddresses {
-  private static final Set<String> WILDCARDS = Set.of("", "::", "0:0:0:0:0:0:0:0");
+  private static final Set<String> WILDCARDS = Set.of("", "0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
   private EnsembleAddresses() {}
 
@@ -25,8 +25,12 @@ final class EnsembleAddresses {
    */
   static Map<HostPort, @Nullable Long> of(List<ServerLine> members, List<HostPort> configured) {
     Map<HostPort, @Nullable Long> ids = new LinkedHashMap<>();
+    boolean isLocal = configured.stream().anyMatch(server -> isLoopback(server.host()));
     for (ServerLine member : members) {
       String host = host(member);
+      if (WILDCARDS.contains(host) || (isLoopback(host) && !isLocal)) {
+        continue; // From here, that address would lead to the console's own machine.
+      }
       ServerLine.Client client = member.client();
       if (client != null) {
         boolean onQuorumHost = WILDCARDS.contains(client.host()) || isLoopback(client.host());

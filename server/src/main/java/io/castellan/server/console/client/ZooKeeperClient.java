@@ -188,7 +188,7 @@ public final class ZooKeeperClient {
                   names.add(name);
                 }
               };
-          return forEachChild(path, keep);
+          return (zk, done) -> zk.forEachChild(path, keep, done);
         });
     requireWithinBatchLimit(totalBytes);
     children.values().forEach(names -> names.sort(ChildSelection.NAME_ORDER));
@@ -215,7 +215,7 @@ public final class ZooKeeperClient {
     }
     ZkOperationResult<Integer> result;
     try {
-      result = session.run(forEachChild(path, selection));
+      result = session.run((zk, done) -> zk.forEachChild(path, selection, done));
     } finally {
       LARGE_LISTS.release(permits);
     }
@@ -227,18 +227,6 @@ public final class ZooKeeperClient {
               + ". Open a child by its path.");
     }
     value(result, operation);
-  }
-
-  private static Operation<Integer> forEachChild(String path, Consumer<String> visitor) {
-    return (zk, done) ->
-        zk.getChildren(
-            path,
-            false,
-            result -> {
-              List<String> names = result.isOk() ? result.get().children() : List.of();
-              names.forEach(visitor);
-              done.accept(new ZkOperationResult<>(result.error(), names.size()));
-            });
   }
 
   /** Creates a znode and returns its path, which has a suffix if the znode is sequential. */

@@ -207,7 +207,7 @@ public final class ZooKeeperSession implements AutoCloseable {
   /** Closes a client, unless another one has replaced it already. */
   private synchronized void disconnect(@Nullable ZkClient expected) {
     if (client != null && client == expected) {
-      client.abandon();
+      client.closeAsync();
       client = null;
       cancelIdleTimer();
       OPEN_SESSIONS.release();

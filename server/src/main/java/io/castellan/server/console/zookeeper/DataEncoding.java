@@ -1,0 +1,92 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.common.ConsoleException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.StringJoiner;
+import org.jspecify.annotations.Nullable;
+
+/** How znode data is written in a form or in JSON. */
+public enum DataEncoding {
+  /** UTF-8 text, stored exactly as it is sent. */
+  TEXT,
+  /** Text that is stored with LF line endings, whichever the browser sends. */
+  TEXT_LF,
+  /** Text that is stored with CRLF line endings, whichever the browser sends. */
+  TEXT_CRLF,
+  /** Two hexadecimal digits per byte. White space is ignored. */
+  HEX,
+  /** Base64. White space is ignored. */
+  BASE64;
+
+  private static final int HEX_BYTES_PER_LINE = 16;
+
+  /** Spaces would make a larger form exceed the limit on a request's body. */
+  private static final int MAX_SPACED_HEX_BYTES = 64 << 10;
+
+  /** Returns the text of UTF-8 data without control characters, or null for any other data. */
+  static @Nullable String asText(byte[] data) {
+    String text = new String(data, StandardCharsets.UTF_8);
+    boolean printable =
+        text.chars().noneMatch(c -> Character.isISOControl(c) && "\t\r\n".indexOf(c) < 0);
+    return printable && Arrays.equals(text.getBytes(StandardCharsets.UTF_8), data) ? text : null;
+  }
+
+  /**
+   * Returns the encoding in which data survives a text area. A browser unifies line endings, so
+   * text with mixed ones has to be edited as hex.
+   */
+  static DataEncoding forEditing(byte[] data) {
+    String text = asText(data);
+    for (DataEncoding encoding : List.of(TEXT_LF, TEXT_CRLF)) {
+      if (text != null && Arrays.equals(encoding.decode(text), data)) {
+        return encoding;
+      }
+    }
+    return HEX;
+  }
+
+  String encode(byte[] data) {
+    return switch (this) {
+      case TEXT, TEXT_LF, TEXT_CRLF -> new String(data, StandardCharsets.UTF_8);
+      case BASE64 -> Base64.getEncoder().encodeToString(data);
+      case HEX -> hexLines(data);
+    };
+  }
+
+  private static String hexLines(byte[] data) {
+    HexFormat hex = HexFormat.ofDelimiter(data.length > MAX_SPACED_HEX_BYTES ? "" : " ");
+    StringJoiner lines = new StringJoiner("\n");
+    for (int from = 0; from < data.length; from += HEX_BYTES_PER_LINE) {
+      lines.add(hex.formatHex(data, from, Math.min(data.length, from + HEX_BYTES_PER_LINE)));
+    }
+    return lines.toString();
+  }
+
+  byte[] decode(String text) {
+    try {
+      return switch (this) {
+        case TEXT -> utf8(text);
+        case TEXT_LF -> utf8(text.replaceAll("\r\n?", "\n"));
+        case TEXT_CRLF -> utf8(text.replaceAll("\r\n?|\n", "\r\n"));
+        case HEX -> HexFormat.of().parseHex(text.replaceAll("\\s", ""));
+        case BASE64 -> Base64.getDecoder().decode(text.replaceAll("\\s", ""));
+      };
+    } catch (IllegalArgumentException e) {
+      throw ConsoleException.badRequest(
+          this == HEX
+              ? "The data is not hexadecimal. Write each byte as two of the digits 0-9 and a-f."
+              : "The data is not valid Base64.");
+    }
+  }
+
+  private static byte[] utf8(String text) {
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      throw ConsoleException.badRequest("The data is not valid Unicode. Send it as hex or Base64.");
+    }
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+}

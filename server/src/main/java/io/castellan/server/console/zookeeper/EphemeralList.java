@@ -1,0 +1,55 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.client.EnsembleMember;
+import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.common.ListPage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The ephemeral znodes and their sessions, from the {@code dump} command.
+ *
+ * @param disabled whether the command is not whitelisted
+ */
+public record EphemeralList(
+    ListPage<Ephemeral> ephemerals, boolean disabled, List<String> warnings) {
+
+  /** An ephemeral znode and the session that owns it. */
+  public record Ephemeral(String path, String session) {}
+
+  static EphemeralList fetch(ZooKeeperClient zooKeeper, ZooKeeperListSearch search) {
+    List<EnsembleMember> members = zooKeeper.ensembleStatus().members();
+    List<EnsembleMember> serving =
+        members.stream().filter(member -> member.role().isServing()).toList();
+    // Every server has all ephemeral znodes, so the first output is enough.
+    CommandOutputs dump =
+        CommandOutputs.fetch(
+            zooKeeper, serving.isEmpty() ? members : serving.subList(0, 1), "dump");
+    if (dump.byServer().isEmpty() && serving.size() > 1) {
+      dump = CommandOutputs.fetch(zooKeeper, serving, "dump");
+    }
+    List<Ephemeral> ephemerals =
+        dump.byServer().values().stream().findFirst().map(EphemeralList::parse).orElse(List.of());
+    return new EphemeralList(
+        search.select(
+            ephemerals,
+            row -> List.of(row.path(), row.session()),
+            Comparator.comparing(Ephemeral::path)),
+        dump.disabled(),
+        dump.warnings());
+  }
+
+  /** Of all headings in the output, only a session with ephemeral znodes looks like "0x1a:". */
+  static List<Ephemeral> parse(String output) {
+    List<Ephemeral> ephemerals = new ArrayList<>();
+    CommandOutputs.forEachIndentedLine(
+        output,
+        (heading, path) -> {
+          if (heading.startsWith("0x") && heading.endsWith(":")) {
+            ephemerals.add(new Ephemeral(path, heading.substring(0, heading.length() - 1)));
+          }
+        });
+    return ephemerals;
+  }
+}

@@ -1,0 +1,82 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.client.EnsembleMember;
+import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.common.DisplayFormat;
+import io.castellan.server.console.common.ListPage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The data watches of all servers, from the {@code wchs} and {@code wchp} commands. ZooKeeper does
+ * not report child watches in them.
+ *
+ * @param disabled whether {@code wchp} is not whitelisted
+ */
+public record WatchList(
+    List<Summary> servers, ListPage<Watch> watches, boolean disabled, List<String> warnings) {
+  /** A server builds the whole output of {@code wchp} before it sends any, delaying its clients. */
+  private static final int MAX_LISTED_WATCHES = 100_000;
+
+  private static final Pattern SUMMARY =
+      Pattern.compile(
+          "(\\d{1,18}) connections watching (\\d{1,18}) paths\\s+Total watches:(\\d{1,18})");
+
+  /** The number of watches on one server. */
+  public record Summary(String server, long connections, long paths, long watches) {}
+
+  /** One session's watch on one path. */
+  public record Watch(String path, String session, String server) {}
+
+  static WatchList fetch(ZooKeeperClient zooKeeper, ZooKeeperListSearch search) {
+    List<EnsembleMember> members = new ArrayList<>(zooKeeper.ensembleStatus().members());
+    CommandOutputs wchs = CommandOutputs.fetch(zooKeeper, members, "wchs");
+    Set<String> warnings = new LinkedHashSet<>(wchs.warnings());
+    List<Summary> summaries = new ArrayList<>();
+    wchs.byServer()
+        .forEach(
+            (server, output) -> {
+              Matcher counts = SUMMARY.matcher(output);
+              if (counts.find()) {
+                summaries.add(
+                    new Summary(
+                        server,
+                        Long.parseLong(counts.group(1)),
+                        Long.parseLong(counts.group(2)),
+                        Long.parseLong(counts.group(3))));
+              }
+            });
+    for (Summary summary : summaries) {
+      if (summary.watches() > MAX_LISTED_WATCHES) {
+        members.removeIf(member -> member.address().toString().equals(summary.server()));
+        warnings.add(
+            "Server "
+                + summary.server()
+                + " has more than "
+                + DisplayFormat.number(MAX_LISTED_WATCHES)
+                + " watches. They are not listed, because that would delay its clients.");
+      }
+    }
+    CommandOutputs wchp = CommandOutputs.fetch(zooKeeper, members, "wchp");
+    warnings.addAll(wchp.warnings());
+    List<Watch> watches = new ArrayList<>();
+    wchp.byServer()
+        .forEach(
+            (server, output) ->
+                CommandOutputs.forEachIndentedLine(
+                    output, (path, session) -> watches.add(new Watch(path, session, server))));
+    return new WatchList(
+        summaries,
+        search.select(
+            watches,
+            row -> List.of(row.path(), row.session(), row.server()),
+            Comparator.comparing(Watch::path).thenComparing(Watch::session)),
+        wchp.disabled(),
+        List.copyOf(warnings));
+  }
+}

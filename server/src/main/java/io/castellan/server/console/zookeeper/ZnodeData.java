@@ -1,0 +1,60 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.DisplayFormat;
+import io.castellan.server.console.web.Description;
+import io.castellan.zk.protocol.data.Stat;
+import io.castellan.zk.protocol.message.GetData;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/** The data of a znode, with Kafka's secrets masked. */
+public record ZnodeData(
+    @Description("Null unless the data is UTF-8 without control characters") @Nullable String text,
+    @Description("Null if the znode's data is null") @Nullable String base64,
+    @Description("Whether secrets were replaced with [hidden]") boolean masked) {
+  private static final int MAX_BYTES = 2 << 20;
+
+  /** Reads a znode's data, given its stat, so that oversized data is not even fetched. */
+  static Versioned read(ZooKeeperClient zooKeeper, String path, Stat stat) {
+    if (stat.dataLength() > MAX_BYTES) {
+      throw ConsoleException.conflict(
+          "The console reads at most "
+              + DisplayFormat.bytes((long) MAX_BYTES)
+              + " of data, and "
+              + path
+              + " has more. Use zkCli.sh.");
+    }
+    GetData.Response response = ZnodeDetails.existing(path, zooKeeper.getData(path));
+    byte[] stored = response.data();
+    if (stored == null) {
+      return new Versioned(new ZnodeData(null, null, false), response.stat());
+    }
+    byte[] masked = KafkaSecretMasker.mask(path, stored);
+    byte[] shown = masked == null ? stored : masked;
+    return new Versioned(
+        new ZnodeData(
+            DataEncoding.asText(shown), DataEncoding.BASE64.encode(shown), masked != null),
+        response.stat());
+  }
+
+  /** Reads a znode's data in order to edit or save it, which masked data does not allow. */
+  static Versioned readUnmasked(ZooKeeperClient zooKeeper, String path) {
+    Versioned read = read(zooKeeper, path, ZnodeDetails.existing(path, zooKeeper.stat(path)));
+    if (read.data().masked()) {
+      throw ConsoleException.forbidden(
+          path
+              + " holds secrets of Kafka, so the console does not edit or export it. Change them"
+              + " through Kafka, for example with kafka-configs.sh.");
+    }
+    return read;
+  }
+
+  /** Data with the stat that was read in the same request, so that the version is the data's. */
+  record Versioned(ZnodeData data, Stat stat) {}
+
+  byte[] bytes() {
+    return base64 == null ? new byte[0] : Base64.getDecoder().decode(base64);
+  }
+}

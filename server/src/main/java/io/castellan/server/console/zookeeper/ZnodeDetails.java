@@ -1,0 +1,126 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.client.ChildSelection;
+import io.castellan.server.console.client.ZnodePaths;
+import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.DisplayFormat;
+import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.Description;
+import io.castellan.zk.protocol.data.Stat;
+import io.castellan.zk.protocol.message.GetAcl;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A znode with one page of its children.
+ *
+ * @param data null if it cannot be read
+ * @param children null if they cannot be listed
+ * @param warnings why the data or the children are missing
+ */
+public record ZnodeDetails(
+    String path,
+    ZnodeStat stat,
+    List<AclEntry> acl,
+    @Nullable ZnodeData data,
+    @Nullable ListPage<Child> children,
+    List<String> warnings) {
+
+  /**
+   * All names up to the requested page are kept in memory, because ZooKeeper does not sort them.
+   */
+  private static final int MAX_PAGED_CHILDREN = 50_000;
+
+  /** Which znode to show, and which of its children. */
+  public record Selection(
+      @Description("The znode; / by default") @Nullable String path,
+      @Description("Lists only the children whose name contains this text") @Nullable String search,
+      @Description("Lists the children in descending order") boolean descending,
+      @Description("How the page shows the data; the API ignores it")
+          DataView.@Nullable Format format,
+      @Nullable Integer page,
+      @Nullable Integer pageSize) {
+
+    /** Returns the path, without the trailing slash that people often type. */
+    public String znode() {
+      return path == null ? "/" : ZnodePaths.validate(path.replaceFirst("(?<=[^/])/$", ""));
+    }
+  }
+
+  /**
+   * A child of the znode.
+   *
+   * @param stat null if the user may not read the child, or if it has just been deleted
+   */
+  public record Child(String name, String path, @Nullable ZnodeStat stat) {}
+
+  static ZnodeDetails fetch(ZooKeeperClient zooKeeper, Selection selection) {
+    String path = selection.znode();
+    int pageSize = ListPage.of(List.of(), null, selection.pageSize()).pageSize();
+    // The stat is read before the data, so its version is never newer than what the user sees.
+    GetAcl.Response acl = existing(path, zooKeeper.getAcl(path));
+    Stat stat = acl.stat();
+    List<String> warnings = new ArrayList<>();
+    ZnodeData data = null;
+    ListPage<Child> children = null;
+    try {
+      data = ZnodeData.read(zooKeeper, path, stat).data();
+    } catch (ConsoleException e) {
+      warnings.add(e.getMessage());
+    }
+    try {
+      children = children(zooKeeper, selection, stat.numChildren(), pageSize);
+    } catch (ConsoleException e) {
+      warnings.add(e.getMessage());
+    }
+    return new ZnodeDetails(
+        path,
+        ZnodeStat.of(stat),
+        acl.acl().stream().map(AclEntry::of).toList(),
+        data,
+        children,
+        warnings);
+  }
+
+  /** Returns the response of a read, or throws a 404 failure if there is none. */
+  static <T> T existing(String path, @Nullable T response) {
+    if (response == null) {
+      throw ConsoleException.notFound("There is no znode " + path + ".");
+    }
+    return response;
+  }
+
+  private static ListPage<Child> children(
+      ZooKeeperClient zooKeeper, Selection selection, int numChildren, int pageSize) {
+    String path = selection.znode();
+    long wanted = (long) pageSize * Math.max(1, Objects.requireNonNullElse(selection.page(), 1));
+    ChildSelection names =
+        new ChildSelection(
+            ZooKeeperListSearch.containing(selection.search()),
+            selection.descending()
+                ? ChildSelection.NAME_ORDER.reversed()
+                : ChildSelection.NAME_ORDER,
+            (int) Math.min(wanted, MAX_PAGED_CHILDREN));
+    zooKeeper.selectChildren(path, numChildren, names);
+    if (Math.min(wanted, names.matches()) > MAX_PAGED_CHILDREN) {
+      throw ConsoleException.badRequest(
+          "The console pages through the first "
+              + DisplayFormat.number(MAX_PAGED_CHILDREN)
+              + " children. Filter them, or reverse the order.");
+    }
+    ListPage<String> page = ListPage.of(names.names(), selection.page(), pageSize);
+    Map<String, Stat> stats =
+        zooKeeper.stats(page.map(name -> ZnodePaths.child(path, name)).items());
+    List<Child> rows = new ArrayList<>();
+    for (String name : page.items()) {
+      String child = ZnodePaths.child(path, name);
+      Stat stat = stats.get(child);
+      rows.add(new Child(name, child, stat == null ? null : ZnodeStat.of(stat)));
+    }
+    return new ListPage<>(rows, page.page(), pageSize, names.matches());
+  }
+}

@@ -1,0 +1,29 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.client.ZooKeeperClient;
+
+/**
+ * The form that edits a znode's data.
+ *
+ * @param version the version of the data in the form
+ * @param canBeText whether the data would survive being edited as text
+ */
+public record ZnodeEditForm(
+    String path, int version, DataEncoding encoding, String data, boolean canBeText) {
+
+  /** Which znode to edit, and whether to edit it as hex even if it is text. */
+  public record Selection(String path, boolean hex) {}
+
+  static ZnodeEditForm fetch(ZooKeeperClient zooKeeper, Selection selection) {
+    ZnodeData.Versioned read = ZnodeData.readUnmasked(zooKeeper, selection.path());
+    byte[] bytes = read.data().bytes();
+    DataEncoding lossless = DataEncoding.forEditing(bytes);
+    DataEncoding encoding = selection.hex() ? DataEncoding.HEX : lossless;
+    return new ZnodeEditForm(
+        selection.path(),
+        read.stat().version(),
+        encoding,
+        encoding.encode(bytes),
+        lossless != DataEncoding.HEX);
+  }
+}

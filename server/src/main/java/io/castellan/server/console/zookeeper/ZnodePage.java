@@ -1,0 +1,61 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.client.ZnodePaths;
+import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.Urls;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The page of a znode. It keeps its navigation if the znode is missing or protected.
+ *
+ * @param principal the user's ZooKeeper identity, or null
+ * @param znode null if there is a problem
+ * @param denied whether the problem is a lack of permission
+ */
+public record ZnodePage(
+    String path,
+    @Nullable String principal,
+    boolean belongsToKafka,
+    @Nullable ZnodeDetails znode,
+    @Nullable String problem,
+    boolean denied) {
+
+  static ZnodePage fetch(
+      ZooKeeperClient zooKeeper, KafkaZnodes kafka, ZnodeDetails.Selection selection) {
+    String path = selection.znode();
+    try {
+      ZnodeDetails znode = ZnodeDetails.fetch(zooKeeper, selection);
+      return new ZnodePage(path, zooKeeper.principal(), kafka.contains(path), znode, null, false);
+    } catch (ConsoleException e) {
+      if (e.status() != 403 && e.status() != 404) {
+        throw e;
+      }
+      return new ZnodePage(
+          path, zooKeeper.principal(), false, null, e.getMessage(), e.status() == 403);
+    }
+  }
+
+  /** Returns the URL of a znode's page. */
+  public static String url(String path) {
+    return Urls.withParameter("/zookeeper", "path", path.equals("/") ? null : path);
+  }
+
+  /** Returns the paths of the nearest ancestors for the breadcrumb, the outermost first. */
+  public List<String> ancestors() {
+    int maxAncestors = 32;
+    List<String> ancestors = new ArrayList<>();
+    for (String next = path; !next.equals("/") && ancestors.size() < maxAncestors; ) {
+      next = ZnodePaths.parent(next);
+      ancestors.add(0, next);
+    }
+    return ancestors;
+  }
+
+  /** Returns whether ZooKeeper allows deleting this znode at all. */
+  public boolean isDeletable() {
+    return !ZnodeActions.RESERVED_PATHS.contains(path);
+  }
+}

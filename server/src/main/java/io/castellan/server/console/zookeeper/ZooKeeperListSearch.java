@@ -1,0 +1,39 @@
+package io.castellan.server.console.zookeeper;
+
+import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.Description;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Which page of the connections, watches or ephemeral znodes to list. */
+public record ZooKeeperListSearch(
+    @Description("Lists only the rows whose path, session id or address contains this text")
+        @Nullable String search,
+    @Nullable Integer page,
+    @Nullable Integer pageSize) {
+
+  /** Returns a test for a substring that ignores case. Everything passes if it is null. */
+  static Predicate<String> containing(@Nullable String search) {
+    if (search == null) {
+      return text -> true;
+    }
+    String lowerCase = search.strip().toLowerCase(Locale.ROOT);
+    return text -> text.toLowerCase(Locale.ROOT).contains(lowerCase);
+  }
+
+  /** Returns the requested page of the rows whose text matches. */
+  <T> ListPage<T> select(List<T> rows, Function<T, List<String>> texts, Comparator<T> order) {
+    Predicate<String> matches = containing(search);
+    return ListPage.of(
+        rows.stream()
+            .filter(row -> texts.apply(row).stream().anyMatch(matches))
+            .sorted(order)
+            .toList(),
+        page,
+        pageSize);
+  }
+}

@@ -1,0 +1,47 @@
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import io.castellan.server.console.web.PageContext
+@import io.castellan.server.console.zookeeper.ZnodeDetails
+@import io.castellan.server.console.zookeeper.ZnodePage
+@param PageContext page
+@param ZnodeDetails.Selection input
+@param ZnodeDetails znode
+<section class="card" aria-label="Children">
+  <form class="toolbar" role="search" action="/zookeeper">
+    <h2>Children <small>${number(znode.stat().numChildren())}</small></h2>
+    <input type="hidden" name="path" value="${znode.path()}">
+    @if(input.descending())<input type="hidden" name="descending" value="true">@endif
+    <input type="search" name="search" value="${input.search()}" placeholder="Filter by name" aria-label="Filter children by name">
+    <button>Filter</button>
+  </form>
+  @if(znode.children() == null)
+    <p class="muted znode-body">The children are not listed.</p>
+  @elseif(znode.children().total() == 0)
+    <div class="empty"><h2>No child matches</h2><p>No child has “${input.search()}” in its name.</p></div>
+  @else
+    <div class="table-scroll" tabindex="0">
+      <table>
+        <thead>
+        <tr>
+          <th scope="col" aria-sort="${input.descending() ? "descending" : "ascending"}"><a href="${page.urlWith("descending", input.descending() ? null : "true")}">Name</a></th>
+          <th scope="col" class="numeric">Children</th><th scope="col" class="numeric">Data</th><th scope="col">Modified</th>
+        </tr>
+        </thead>
+        <tbody>
+        @for(var child : znode.children().items())
+          <tr>
+            <th scope="row" class="wrap">
+              <a href="${ZnodePage.url(child.path())}">${child.name()}</a>
+              @if(child.stat() == null)<span class="badge">No access</span>
+              @elseif(child.stat().ephemeralOwner() != null)<span class="badge accent">Ephemeral</span>@endif
+            </th>
+            <td class="numeric">${number(child.stat() == null ? null : child.stat().numChildren())}</td>
+            <td class="numeric">${bytes(child.stat() == null ? null : Long.valueOf(child.stat().dataLength()))}</td>
+            <td class="muted">${time(child.stat() == null || child.stat().mtimeMs() == 0 ? null : child.stat().mtimeMs())}</td>
+          </tr>
+        @endfor
+        </tbody>
+      </table>
+    </div>
+    @template.components.pager(page = page, list = znode.children())
+  @endif
+</section>

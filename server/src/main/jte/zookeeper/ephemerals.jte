@@ -1,0 +1,22 @@
+@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.web.PageContext
+@import io.castellan.server.console.zookeeper.EphemeralList
+@import io.castellan.server.console.zookeeper.ZnodePage
+@import io.castellan.server.console.zookeeper.ZooKeeperListSearch
+@param PageContext page
+@param ZooKeeperListSearch input
+@param EphemeralList model
+@template.zookeeper.sectionPage(page = page, title = "Ephemeral znodes", content = @`
+  @if(!model.disabled())@template.zookeeper.warnings(model.warnings())@endif
+  @template.zookeeper.commandTable(page = page, noun = "ephemeral znodes", command = "dump", disabled = model.disabled(), search = input.search(), rows = model.ephemerals(), content = @`
+    <thead><tr><th scope="col">Path</th><th scope="col">Owner session</th></tr></thead>
+    <tbody>
+    @for(var row : model.ephemerals().items())
+      <tr>
+        <th scope="row" class="wrap"><a href="${ZnodePage.url(row.path())}">${row.path()}</a></th>
+        <td class="mono"><a href="${Urls.withParameter("/zookeeper/sessions", "search", row.session())}">${row.session()}</a></td>
+      </tr>
+    @endfor
+    </tbody>
+  `)
+`)

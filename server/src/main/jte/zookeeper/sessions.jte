@@ -1,0 +1,40 @@
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.web.PageContext
+@import io.castellan.server.console.zookeeper.SessionList
+@import io.castellan.server.console.zookeeper.ZooKeeperListSearch
+@param PageContext page
+@param ZooKeeperListSearch input
+@param SessionList model
+@template.zookeeper.sectionPage(page = page, title = "ZooKeeper sessions", content = @`
+  @if(!model.disabled())@template.zookeeper.warnings(model.warnings())@endif
+  @template.zookeeper.commandTable(page = page, noun = "sessions", command = "cons", disabled = model.disabled(), search = input.search(), rows = model.connections(), content = @`
+    <thead>
+    <tr>
+      <th scope="col">Session</th><th scope="col">Client and server</th><th scope="col">Connected</th><th scope="col" class="numeric">Timeout</th><th scope="col">Last request</th>
+      <th scope="col" class="numeric">Received / sent</th><th scope="col" class="numeric">Queued</th><th scope="col" class="numeric">Latency avg / max</th>
+    </tr>
+    </thead>
+    <tbody>
+    @for(var row : model.connections().items())
+      <tr>
+        <th scope="row">
+          @if(row.session() == null)
+            <span class="muted">none yet</span>
+          @else
+            <div class="mono">${row.session()}</div>
+            <small><a href="${Urls.withParameter("/zookeeper/ephemerals", "search", row.session())}">Ephemerals</a> · <a href="${Urls.withParameter("/zookeeper/watches", "search", row.session())}">Watches</a></small>
+          @endif
+        </th>
+        <td><div>${row.client()}</div><small>to ${row.server()}</small></td>
+        <td>${time(row.establishedMs())}</td>
+        <td class="numeric">${duration(row.timeoutMs())}</td>
+        <td class="mono">${row.lastOperation()}</td>
+        <td class="numeric">${number(row.received())} / ${number(row.sent())}</td>
+        <td class="numeric">${number(row.queued())}</td>
+        <td class="numeric">${number(row.avgLatencyMs())} / ${number(row.maxLatencyMs())} ms</td>
+      </tr>
+    @endfor
+    </tbody>
+  `)
+`)
