@@ -8,6 +8,7 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDirectories;
+import io.castellan.server.kafka.metrics.BrokerMetricsAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +55,8 @@ record ServerConfig(
     if (brokerFile == null) {
       return withoutKafka.withWarnings(warnings);
     }
+    // Reject an invalid metrics address now, before ZooKeeper starts and writes its files.
+    var unused = BrokerMetricsAddress.parse(systemProperties::get);
     ServerConfig config =
         BrokerProperties.load(
             brokerFile,

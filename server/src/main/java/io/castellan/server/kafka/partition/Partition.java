@@ -10,6 +10,7 @@ import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -456,6 +457,7 @@ public final class Partition {
       reject(append, rejected(ErrorCode.KAFKA_STORAGE_ERROR, DISK_FULL_MESSAGE));
       return;
     }
+    boolean wasSentForVerification = isVerificationRequired(append);
     LogAppendResult result;
     try {
       topicIdState.awaitPersisted();
@@ -475,7 +477,13 @@ public final class Partition {
       return;
     }
     if (!result.isAppended()) {
-      reject(append, result);
+      if (!wasSentForVerification && isVerificationRequired(append)) {
+        // The append is retried once the coordinator has verified its transaction, and only that
+        // attempt counts in the metrics.
+        append.onComplete().accept(result);
+      } else {
+        reject(append, result);
+      }
       return;
     }
     if (staged.isEmpty() && !highWatermarkUpdatePending) {
@@ -484,6 +492,11 @@ public final class Partition {
     if (staged.add(append, result)) {
       commitAppends();
     }
+  }
+
+  private static boolean isVerificationRequired(PartitionAppendRequest append) {
+    VerificationGuard guard = append.guard();
+    return guard != null && guard.isVerificationRequired();
   }
 
   /**

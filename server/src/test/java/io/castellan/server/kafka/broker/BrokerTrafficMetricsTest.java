@@ -46,7 +46,18 @@ class BrokerTrafficMetricsTest {
 
   @BeforeAll
   void startCluster(@TempDir Path dir) throws Exception {
-    cluster = new SingleBrokerTestCluster(dir, Map.of("log.cleaner.backoff.ms", "50"));
+    cluster =
+        new SingleBrokerTestCluster(
+            dir,
+            Map.of(
+                "log.cleaner.backoff.ms",
+                "50",
+                "transaction.state.log.num.partitions",
+                "1",
+                "transaction.state.log.replication.factor",
+                "1",
+                "transaction.state.log.min.isr",
+                "1"));
     Map<String, Object> config =
         Map.of("bootstrap.servers", cluster.bootstrap(), "enable.idempotence", "false");
     admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()));
@@ -94,6 +105,25 @@ class BrokerTrafficMetricsTest {
     assertEquals(1, sum(TOPICS + "failedproducerequests_total", "topic", "keyed"));
     assertEquals(0, sum(TOPICS + "bytesrejected_total", "topic", "keyed"));
     assertEquals(1, sum(ERRORS, "request", "Produce", "error", "INVALID_RECORD"));
+  }
+
+  @Test
+  void transactionVerificationDoesNotCountAsFailedRequest() throws Exception {
+    createTopic("txn", Map.of());
+    try (KafkaProducer<byte[], byte[]> transactional =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", cluster.bootstrap(), "transactional.id", "id"),
+            new ByteArraySerializer(),
+            new ByteArraySerializer())) {
+      transactional.initTransactions();
+      transactional.beginTransaction();
+      transactional.send(new ProducerRecord<>("txn", new byte[1])).get();
+      assertEquals(1, sum(TOPICS + "totalproducerequests_total", "topic", "txn"));
+      assertEquals(0, sum(TOPICS + "failedproducerequests_total", "topic", "txn"));
+      transactional.commitTransaction();
+    }
+    // The commit marker counts as a record, as in Apache Kafka.
+    ThreeBrokerTestCluster.await(() -> sum(TOPICS + "messagesin_total", "topic", "txn") == 2);
   }
 
   @Test
