@@ -1,0 +1,95 @@
+package io.castellan.server.console.health;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.console.web.Description;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The state of a broker that is registered or holds replicas. */
+public record BrokerHealth(
+    int id,
+    Status status,
+    @Description("The advertised address; null while the broker is down") @Nullable String address,
+    @Nullable String rack,
+    @Description("Why the broker is unreachable") @Nullable String failure,
+    @Description("Counts only the topics that the user may describe") int leaders,
+    @Description("Counts only the topics that the user may describe") int replicas,
+    @Description("Needs Describe on the cluster") List<LogDir> logDirs) {
+
+  /** Whether a broker serves clients. */
+  public enum Status {
+    UP,
+    /** Registered, but it does not respond at its advertised address. */
+    UNREACHABLE,
+    /** Not registered, although replicas are assigned to it. */
+    DOWN
+  }
+
+  /** A log directory and the size of its volume, which Kafka reports since 3.3 (KIP-827). */
+  public record LogDir(
+      String path, boolean online, @Nullable Long totalBytes, @Nullable Long usableBytes) {
+
+    /** Returns how much of the volume is not usable, or null if that is not known. */
+    public @Nullable Integer usedPercent() {
+      return totalBytes == null || usableBytes == null || totalBytes <= 0
+          ? null
+          : (int) (100.0 * (totalBytes - usableBytes) / totalBytes);
+    }
+  }
+
+  /**
+   * Returns the brokers that metadata lists or refers to, sorted by id.
+   *
+   * @param logDirs the directories of the brokers that responded
+   * @param failures the reason for each registered broker that did not respond
+   */
+  static List<BrokerHealth> of(
+      Metadata.Response metadata,
+      Map<Integer, List<LogDir>> logDirs,
+      Map<Integer, String> failures) {
+    Map<Integer, Integer> leaders = new HashMap<>();
+    Map<Integer, Integer> replicas = new HashMap<>();
+    for (Metadata.Response.Topic topic : metadata.topics()) {
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        leaders.merge(partition.leaderId(), 1, Integer::sum);
+        partition.replicaNodes().forEach(id -> replicas.merge(id, 1, Integer::sum));
+      }
+    }
+    Map<Integer, BrokerHealth> brokers = new TreeMap<>();
+    replicas.forEach(
+        (id, count) ->
+            brokers.put(
+                id, new BrokerHealth(id, Status.DOWN, null, null, null, 0, count, List.of())));
+    for (Metadata.Response.Broker broker : metadata.brokers()) {
+      int id = broker.nodeId();
+      brokers.put(
+          id,
+          new BrokerHealth(
+              id,
+              failures.containsKey(id) ? Status.UNREACHABLE : Status.UP,
+              new HostPort(broker.host(), broker.port()).toString(),
+              broker.rack(),
+              failures.get(id),
+              leaders.getOrDefault(id, 0),
+              replicas.getOrDefault(id, 0),
+              logDirs.getOrDefault(id, List.of())));
+    }
+    return List.copyOf(brokers.values());
+  }
+
+  /** Returns the usage of the broker's fullest volume, or null if it is not known. */
+  public @Nullable Integer diskUsedPercent() {
+    Integer highest = null;
+    for (LogDir directory : logDirs) {
+      Integer used = directory.usedPercent();
+      if (used != null && (highest == null || used > highest)) {
+        highest = used;
+      }
+    }
+    return highest;
+  }
+}

@@ -1,0 +1,67 @@
+package io.castellan.server.console.health;
+
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.health.BrokerHealth.LogDir;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Checks that each broker responds at its advertised address. The request is DescribeLogDirs for no
+ * topics: it is cheap, it reports the disks, and even a refusal shows that the broker is reachable.
+ */
+final class BrokerProbe {
+  /** Longer than the connect timeout, whose message is more precise. */
+  static final int TIMEOUT_SECONDS = 4;
+
+  private BrokerProbe() {}
+
+  /** Probes the registered brokers in parallel, and adds those that are down. */
+  static List<BrokerHealth> probeAll(KafkaClusterClient kafka, Metadata.Response metadata) {
+    KafkaCall<?, List<LogDir>> call =
+        KafkaCall.of(new DescribeLogDirs.Request(List.of()), DescribeLogDirs.Response.class)
+            .map(response -> response.results().stream().map(BrokerProbe::logDir).toList());
+    Map<Integer, CompletableFuture<List<LogDir>>> pending = new HashMap<>();
+    for (Metadata.Response.Broker broker : metadata.brokers()) {
+      pending.put(broker.nodeId(), withTimeout(kafka.sendAsync(broker.nodeId(), call)));
+    }
+    Map<Integer, List<LogDir>> logDirs = new HashMap<>();
+    Map<Integer, String> failures = new HashMap<>();
+    pending.forEach(
+        (brokerId, result) -> {
+          try {
+            logDirs.put(brokerId, KafkaClusterClient.await(result));
+          } catch (ConsoleException e) {
+            failures.put(brokerId, e.getMessage());
+          }
+        });
+    return BrokerHealth.of(metadata, logDirs, failures);
+  }
+
+  /** Fails a request long before the client's timeout, so that a frozen broker delays little. */
+  static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> request) {
+    CompletableFuture<T> limited = request.copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    return limited.exceptionallyCompose(
+        failure ->
+            request.isDone()
+                ? request
+                : CompletableFuture.failedFuture(
+                    ConsoleException.unavailable(
+                        "The broker did not respond within " + TIMEOUT_SECONDS + " s.")));
+  }
+
+  private static LogDir logDir(DescribeLogDirs.Response.Result result) {
+    boolean hasSizes = result.totalBytes() >= 0 && result.usableBytes() >= 0;
+    return new LogDir(
+        result.logDir(),
+        result.errorCode() == 0,
+        hasSizes ? result.totalBytes() : null,
+        hasSizes ? result.usableBytes() : null);
+  }
+}

@@ -1,0 +1,221 @@
+package io.castellan.server.console.health;
+
+import static io.castellan.server.console.health.ProblemKind.BROKER_DOWN;
+import static io.castellan.server.console.health.ProblemKind.ENSEMBLE_MEMBER_DOWN;
+import static io.castellan.server.console.health.ProblemKind.HANGING_TRANSACTIONS;
+import static io.castellan.server.console.health.ProblemKind.KAFKA_UNREACHABLE;
+import static io.castellan.server.console.health.ProblemKind.LOG_DIR_FILLING;
+import static io.castellan.server.console.health.ProblemKind.LOG_DIR_OFFLINE;
+import static io.castellan.server.console.health.ProblemKind.NO_QUORUM;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.ConsoleKafkaAccess;
+import io.castellan.server.console.client.ClusterAccess;
+import io.castellan.server.console.client.ClusterPermissions;
+import io.castellan.server.console.client.EnsembleStatus;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.ZooKeeperSession;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.health.ClusterSnapshot.KafkaState;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes snapshots of a cluster for one user, and caches that user's expensive checks. A check that
+ * fails or is not permitted is recorded as skipped, and the others still run. Thread-safe.
+ */
+public final class ClusterInspector implements AutoCloseable {
+  private static final String NEEDS_DESCRIBE = "This needs Describe permission on the cluster.";
+
+  private final ClusterAccess cluster;
+  private final @Nullable ZooKeeperSession zooKeeper;
+  private final MetadataQuorumProbe quorumProbe = new MetadataQuorumProbe();
+
+  /** The user's permission when a broker last reported it. It still applies while none responds. */
+  private volatile boolean mayDescribeCluster;
+
+  /** Creates an inspector. It connects to nothing until the first snapshot. */
+  public ClusterInspector(ClusterAccess cluster) {
+    this.cluster = cluster;
+    zooKeeper = cluster.config().zooKeeper() == null ? null : new ZooKeeperSession(cluster, null);
+    mayDescribeCluster = !restrictsAccess();
+  }
+
+  private boolean restrictsAccess() {
+    ConsoleKafkaAccess access = cluster.config().kafka();
+    return access != null && access.restrictsAccess();
+  }
+
+  /**
+   * Takes a snapshot.
+   *
+   * @param kafka the user's client, or null if the console shows only ZooKeeper
+   * @throws ConsoleException if Kafka no longer accepts the user's credentials
+   */
+  public ClusterSnapshot inspect(@Nullable KafkaClusterClient kafka) {
+    List<SkippedCheck> skipped = new ArrayList<>();
+    if (kafka == null) {
+      return new ClusterSnapshot(null, null, inspectZooKeeper(skipped), true, skipped);
+    }
+    Metadata.Response metadata;
+    try {
+      metadata = kafka.allMetadata();
+      if (restrictsAccess()) {
+        mayDescribeCluster = ClusterPermissions.fetch(kafka).describe();
+      }
+    } catch (ConsoleException e) {
+      if (e.status() == 401 && cluster.config().requiresLogin()) {
+        throw e;
+      }
+      return withoutKafka(e.getMessage());
+    }
+    return withKafka(kafka, metadata, mayDescribeCluster);
+  }
+
+  /** Takes a snapshot of what can be checked while no broker responds. */
+  public ClusterSnapshot withoutKafka(String failure) {
+    List<SkippedCheck> skipped = new ArrayList<>();
+    EnumSet<ProblemKind> unknown = EnumSet.complementOf(EnumSet.of(KAFKA_UNREACHABLE));
+    EnsembleHealth ensemble = mayDescribeCluster ? inspectZooKeeper(skipped) : null;
+    if (ensemble != null) {
+      unknown.removeAll(List.of(NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
+    } else if (zooKeeper != null && !mayDescribeCluster) {
+      skipped.add(
+          new SkippedCheck(
+              "ZooKeeper", "Only a broker can confirm that you may see the ensemble."));
+    }
+    skipped.add(
+        new SkippedCheck(
+            "Brokers, partitions and groups", "No broker responds.", List.copyOf(unknown)));
+    String localReason = cluster.servers().reasonNotReady();
+    return new ClusterSnapshot(
+        null,
+        localReason == null ? failure : failure + " This node is not ready: " + localReason + ".",
+        ensemble,
+        mayDescribeCluster,
+        skipped);
+  }
+
+  private ClusterSnapshot withKafka(
+      KafkaClusterClient kafka, Metadata.Response metadata, boolean mayDescribe) {
+    List<SkippedCheck> skipped = new ArrayList<>();
+    List<BrokerHealth> brokers = BrokerProbe.probeAll(kafka, metadata);
+    List<Integer> reachable =
+        brokers.stream()
+            .filter(broker -> broker.status() == BrokerHealth.Status.UP)
+            .map(BrokerHealth::id)
+            .toList();
+    EnsembleHealth ensemble = null;
+    List<HangingTransaction> hanging = List.of();
+    if (mayDescribe) {
+      ensemble = inspectEnsemble(kafka, reachable, skipped);
+      noteUncheckedLogDirs(brokers, skipped);
+    } else {
+      skipped.add(
+          new SkippedCheck(
+              "Disks, the ensemble and transactions",
+              NEEDS_DESCRIBE,
+              LOG_DIR_FILLING,
+              LOG_DIR_OFFLINE,
+              NO_QUORUM,
+              ENSEMBLE_MEMBER_DOWN,
+              HANGING_TRANSACTIONS));
+      skipped.add(
+          new SkippedCheck(
+              "Topics and groups that you may not describe",
+              "A broker that is down appears only if it holds a replica of one of your topics.",
+              BROKER_DOWN));
+    }
+    KafkaState state =
+        new KafkaState(
+            metadata,
+            controllerId(kafka, metadata, ensemble),
+            brokers,
+            MinIsrLookup.fetch(kafka, metadata, skipped),
+            hanging,
+            null);
+    return new ClusterSnapshot(state, null, ensemble, mayDescribe, skipped);
+  }
+
+  /**
+   * In KRaft mode, Apache Kafka's metadata names a random broker as the controller. The active
+   * controller is the leader of the metadata quorum. Castellan's metadata is always accurate.
+   */
+  private @Nullable Integer controllerId(
+      KafkaClusterClient kafka, Metadata.Response metadata, @Nullable EnsembleHealth ensemble) {
+    boolean isRemote = Objects.requireNonNull(cluster.config().kafka()).listenerName() == null;
+    if (isRemote && ensemble != null && ensemble.type() == EnsembleHealth.Type.KRAFT) {
+      Long leaderId = ensemble.leaderId();
+      return leaderId == null ? null : leaderId.intValue();
+    }
+    boolean isRandom = isRemote && ensemble == null && MetadataQuorumProbe.isSupported(kafka);
+    return isRandom || metadata.controllerId() < 0 ? null : metadata.controllerId();
+  }
+
+  private static void noteUncheckedLogDirs(List<BrokerHealth> brokers, List<SkippedCheck> skipped) {
+    if (brokers.stream().anyMatch(broker -> broker.status() != BrokerHealth.Status.UP)) {
+      skipped.add(
+          new SkippedCheck(
+              "Some disks",
+              "Only brokers that respond report their log directories.",
+              LOG_DIR_FILLING,
+              LOG_DIR_OFFLINE));
+    }
+    if (brokers.stream()
+        .flatMap(broker -> broker.logDirs().stream())
+        .anyMatch(directory -> directory.online() && directory.totalBytes() == null)) {
+      skipped.add(
+          new SkippedCheck("Disk space", "Brokers report it since Kafka 3.3.", LOG_DIR_FILLING));
+    }
+  }
+
+  private @Nullable EnsembleHealth inspectEnsemble(
+      KafkaClusterClient kafka, List<Integer> reachable, List<SkippedCheck> skipped) {
+    if (zooKeeper != null) {
+      return inspectZooKeeper(skipped);
+    }
+    try {
+      return quorumProbe.describe(kafka, reachable);
+    } catch (ConsoleException e) {
+      String reason =
+          e.status() == 501
+              ? "The cluster uses ZooKeeper. Start the console with --zookeeper to see it."
+              : e.getMessage();
+      skipped.add(new SkippedCheck("The ensemble", reason, NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
+      return null;
+    }
+  }
+
+  private @Nullable EnsembleHealth inspectZooKeeper(List<SkippedCheck> skipped) {
+    if (zooKeeper == null) {
+      return null;
+    }
+    try {
+      EnsembleStatus status = EnsembleStatus.fetch(zooKeeper);
+      for (String warning : status.warnings()) {
+        skipped.add(new SkippedCheck("Some ZooKeeper servers", warning));
+      }
+      if (!status.hasQuorum()) {
+        skipped.add(
+            new SkippedCheck(
+                "Single ZooKeeper servers",
+                "None of them can serve without a quorum.",
+                ENSEMBLE_MEMBER_DOWN));
+      }
+      return EnsembleHealth.of(status);
+    } catch (ConsoleException e) {
+      skipped.add(new SkippedCheck("ZooKeeper", e.getMessage(), NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
+      return null;
+    }
+  }
+
+  @Override
+  public void close() {
+    if (zooKeeper != null) {
+      zooKeeper.close();
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package io.castellan.server.console.health;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a cluster at one moment, as far as one user may see it.
+ *
+ * @param kafka null if the console has no Kafka cluster, or if no broker responded
+ * @param kafkaFailure why no broker responded, or null
+ * @param ensemble null if the ensemble is not known or the user may not see it
+ * @param mayDescribeCluster whether the user has Describe permission on the cluster
+ */
+public record ClusterSnapshot(
+    @Nullable KafkaState kafka,
+    @Nullable String kafkaFailure,
+    @Nullable EnsembleHealth ensemble,
+    boolean mayDescribeCluster,
+    List<SkippedCheck> skipped) {
+
+  /**
+   * The state of a Kafka cluster.
+   *
+   * @param controllerId the active controller; null if there is none or the user cannot find out
+   * @param minIsr the {@code min.insync.replicas} of the topics that have under-replicated
+   *     partitions
+   * @param lags null if lag is not known
+   */
+  public record KafkaState(
+      Metadata.Response metadata,
+      @Nullable Integer controllerId,
+      List<BrokerHealth> brokers,
+      Map<String, Integer> minIsr,
+      List<HangingTransaction> hangingTransactions,
+      @Nullable List<GroupLag> lags) {}
+
+  /** Returns whether a problem of this kind would certainly have been detected. */
+  public boolean isChecked(ProblemKind kind) {
+    return skipped.stream().noneMatch(check -> check.kinds().contains(kind));
+  }
+}

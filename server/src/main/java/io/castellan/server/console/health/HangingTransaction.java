@@ -1,0 +1,10 @@
+package io.castellan.server.console.health;
+
+import io.castellan.server.console.client.PartitionId;
+
+/**
+ * A transaction that is open in a partition, although no coordinator will end it (KIP-664).
+ *
+ * @param startOffset the offset of its first record in the partition
+ */
+public record HangingTransaction(PartitionId partition, long producerId, long startOffset) {}

@@ -1,0 +1,88 @@
+package io.castellan.server.console.health;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.DescribeQuorum;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.lane.Clock;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Describes the metadata quorum of a KRaft or KRaft-style cluster. Thread-safe. */
+final class MetadataQuorumProbe {
+  /**
+   * Without a leader, an Apache broker holds the request, and with it the user's other requests on
+   * that connection. It is therefore not repeated at each refresh.
+   */
+  private static final long RETRY_AFTER_TIMEOUT_MS = 45_000;
+
+  private static final DescribeQuorum.Request REQUEST =
+      new DescribeQuorum.Request(
+          List.of(
+              new DescribeQuorum.Request.Topic(
+                  "__cluster_metadata", List.of(new DescribeQuorum.Request.Partition(0)))));
+
+  private volatile long retryAtMs = Long.MIN_VALUE;
+
+  /** Returns whether the cluster has a metadata quorum. This needs no permission. */
+  static boolean isSupported(KafkaClusterClient kafka) {
+    ApiVersions.Request request = new ApiVersions.Request("", "", null, -1);
+    return kafka
+        .sendToAnyBroker(KafkaCall.of(request, ApiVersions.Response.class).versions(0, 0))
+        .apiKeys()
+        .stream()
+        .anyMatch(api -> api.apiKey() == ApiKey.DESCRIBE_QUORUM.id());
+  }
+
+  /**
+   * Returns the state of the quorum.
+   *
+   * @param reachable the brokers that have just responded to another request
+   * @throws ConsoleException if the state is not known; with status 501 in ZooKeeper mode
+   */
+  EnsembleHealth describe(KafkaClusterClient kafka, List<Integer> reachable) {
+    if (reachable.isEmpty()) {
+      throw ConsoleException.unavailable("No broker responds at its advertised address.");
+    }
+    if (Clock.SYSTEM.monotonicMs() < retryAtMs) {
+      return EnsembleHealth.KRAFT_WITHOUT_LEADER;
+    }
+    CompletableFuture<DescribeQuorum.Response> request =
+        kafka.sendAsync(
+            reachable.get(reachable.size() - 1),
+            KafkaCall.of(REQUEST, DescribeQuorum.Response.class));
+    DescribeQuorum.Response response;
+    try {
+      response = KafkaClusterClient.await(BrokerProbe.withTimeout(request));
+    } catch (ConsoleException e) {
+      if (request.isDone()) {
+        throw e;
+      }
+      retryAtMs = Clock.SYSTEM.monotonicMs() + RETRY_AFTER_TIMEOUT_MS;
+      var unused = request.thenRun(() -> retryAtMs = Long.MIN_VALUE);
+      return EnsembleHealth.KRAFT_WITHOUT_LEADER;
+    }
+    if (meansNoLeader(response.errorCode(), response.errorMessage())) {
+      return EnsembleHealth.KRAFT_WITHOUT_LEADER;
+    }
+    DescribeQuorum.Response.Partition quorum = response.topics().get(0).partitions().get(0);
+    return meansNoLeader(quorum.errorCode(), quorum.errorMessage())
+        ? EnsembleHealth.KRAFT_WITHOUT_LEADER
+        : EnsembleHealth.of(quorum, response.nodes());
+  }
+
+  /** Throws a {@link ConsoleException} for any other error. */
+  private static boolean meansNoLeader(short errorCode, @Nullable String message) {
+    ErrorCode error = ErrorCode.forCode(errorCode);
+    if (error == ErrorCode.NOT_LEADER_OR_FOLLOWER || error == ErrorCode.REQUEST_TIMED_OUT) {
+      return true;
+    }
+    KafkaErrors.check(errorCode, message, "describe the metadata quorum");
+    return false;
+  }
+}

@@ -1,0 +1,115 @@
+package io.castellan.server.console.overview;
+
+import static io.castellan.server.console.common.DisplayFormat.count;
+
+import io.castellan.server.console.health.ClusterSnapshot;
+import io.castellan.server.console.health.EnsembleHealth;
+import io.castellan.server.console.health.Problem;
+import io.castellan.server.console.health.ProblemDetector;
+import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.health.SkippedCheck;
+import io.castellan.server.console.web.Description;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster's health and its current problems, as far as one user may see them. */
+public record ClusterOverview(
+    Status status,
+    @Description("The cluster's health in one sentence") String headline,
+    @Description("The most severe first; at most 5 of each kind") List<Problem> problems,
+    @Description("The number of problems, including those that are not listed") int problemCount,
+    List<SkippedCheck> notChecked,
+    @Description("Null if the console shows only ZooKeeper, or if Kafka is unreachable")
+        @Nullable KafkaSummary kafka,
+    @Description("Needs Describe on the cluster") @Nullable EnsembleHealth ensemble,
+    boolean mayDescribeCluster) {
+
+  private static final int MAX_PROBLEMS_PER_KIND = 5;
+
+  /** The severity of the worst problem. */
+  public enum Status {
+    HEALTHY,
+    WARNING,
+    CRITICAL,
+    /** No problem was found, but the user may see too little to call the cluster healthy. */
+    UNKNOWN
+  }
+
+  static ClusterOverview of(ClusterSnapshot snapshot) {
+    List<Problem> problems = ProblemDetector.detect(snapshot);
+    KafkaSummary kafka = snapshot.kafka() == null ? null : KafkaSummary.of(snapshot.kafka());
+    Status status = status(snapshot, problems);
+    return new ClusterOverview(
+        status,
+        switch (status) {
+          case HEALTHY -> healthyHeadline(kafka, snapshot.ensemble());
+          case WARNING, CRITICAL -> problemHeadline(problems);
+          case UNKNOWN ->
+              kafka == null
+                  ? "The state of ZooKeeper is not known."
+                  : "There are no problems in what you may see.";
+        },
+        firstOfEachKind(problems),
+        problems.size(),
+        snapshot.skipped(),
+        kafka,
+        snapshot.ensemble(),
+        snapshot.mayDescribeCluster());
+  }
+
+  private static Status status(ClusterSnapshot snapshot, List<Problem> problems) {
+    if (!problems.isEmpty()) {
+      boolean isCritical = problems.get(0).severity() == Problem.Severity.CRITICAL;
+      return isCritical ? Status.CRITICAL : Status.WARNING;
+    }
+    boolean seesAnything = snapshot.kafka() != null || snapshot.ensemble() != null;
+    return seesAnything && snapshot.mayDescribeCluster() ? Status.HEALTHY : Status.UNKNOWN;
+  }
+
+  private static String problemHeadline(List<Problem> problems) {
+    int others = problems.size() - 1;
+    return problems.get(0).summary()
+        + switch (others) {
+          case 0 -> ".";
+          case 1 -> ", and there is 1 more problem.";
+          default -> ", and there are " + count(others, "more problem") + ".";
+        };
+  }
+
+  private static String healthyHeadline(
+      @Nullable KafkaSummary kafka, @Nullable EnsembleHealth ensemble) {
+    if (kafka == null) {
+      int servers = ensemble == null ? 0 : ensemble.members().size();
+      return "ZooKeeper is healthy: " + all(servers, "server") + " serving clients.";
+    }
+    return "The cluster is healthy: "
+        + all(kafka.brokers().size(), "broker")
+        + " up and "
+        + (kafka.partitions() == 0
+            ? "ready for the first topic."
+            : all(kafka.partitions(), "partition") + " in sync.");
+  }
+
+  /** Returns a subject with its verb, such as {@code all 3 brokers are}. */
+  private static String all(int number, String noun) {
+    return switch (number) {
+      case 1 -> "the " + noun + " is";
+      case 2 -> "both " + noun + "s are";
+      default -> "all " + count(number, noun) + " are";
+    };
+  }
+
+  private static List<Problem> firstOfEachKind(List<Problem> problems) {
+    Map<ProblemKind, Integer> counts = new EnumMap<>(ProblemKind.class);
+    List<Problem> first = new ArrayList<>();
+    for (Problem problem : problems) {
+      if (counts.merge(problem.kind(), 1, Integer::sum) <= MAX_PROBLEMS_PER_KIND) {
+        first.add(problem);
+      }
+    }
+    return first;
+  }
+}

@@ -1,0 +1,28 @@
+@import io.castellan.server.console.client.EnsembleMember.Role
+@import io.castellan.server.console.health.EnsembleHealth
+@param EnsembleHealth ensemble
+!{boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;}
+<section class="card ensemble" aria-labelledby="ensemble-title">
+  <div class="toolbar">
+    <h2 id="ensemble-title">${isZooKeeper ? "ZooKeeper ensemble" : "Metadata quorum"}</h2>
+    @if(isZooKeeper)<a href="/zookeeper/ensemble" aria-label="Ensemble details">Details</a>@endif
+  </div>
+  @if(ensemble.members().isEmpty())
+    <div class="empty"><p>Only a leader can list the voters, and there is none.</p></div>
+  @else
+    <div class="table-scroll" tabindex="0">
+      <table>
+        <thead><tr><th scope="col">${isZooKeeper ? "Server" : "Voter"}</th><th scope="col">Role</th><th scope="col">Address</th></tr></thead>
+        <tbody>
+        @for(var member : ensemble.members())
+          <tr>
+            <th scope="row">${member.id() == null ? "–" : member.id().toString()}</th>
+            <td><span class="badge role ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "error"}" title="${member.failure()}">${member.role() == Role.UNKNOWN ? "down" : member.role().label()}</span></td>
+            <td class="mono">${member.address() == null ? "–" : member.address()}</td>
+          </tr>
+        @endfor
+        </tbody>
+      </table>
+    </div>
+  @endif
+</section>

@@ -1,0 +1,42 @@
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import io.castellan.server.console.overview.ClusterOverview
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param ClusterOverview model
+!{var kafka = model.kafka();}
+@template.layout(page = page, title = "Overview", content = @`
+  <link rel="stylesheet" href="${page.asset("overview.css")}">
+  @template.components.live(page = page, content = @`
+    <header class="page-header">
+      <h1>Overview</h1>
+      @if(kafka != null && kafka.clusterId() != null)<p class="muted wrap">Cluster <span class="mono">${kafka.clusterId()}</span></p>@endif
+    </header>
+    @template.overview.health(model)
+    @if(kafka != null)
+      <dl class="stats">
+        @template.components.stat(label = "Brokers up", value = kafka.brokersUp().size() + " of " + kafka.brokers().size(), detail = kafka.controllerId() == null ? "controller not known" : "controller is node " + kafka.controllerId())
+        @template.components.stat(label = "Topics", value = number(kafka.topics()), detail = kafka.internalTopics() == 0 ? null : "and " + kafka.internalTopics() + " internal")
+        @template.components.stat(label = "Partitions", value = number(kafka.partitions()), detail = kafka.partitionState())
+        @template.components.stat(label = "Groups", value = number(kafka.groups()), detail = "with committed offsets")
+        @template.components.stat(label = "Total lag", value = number(kafka.totalLag()), detail = "records")
+      </dl>
+      @if(kafka.topics() == 0 && !kafka.brokersUp().isEmpty())
+        @template.overview.gettingStarted(page = page, kafka = kafka, mayDescribeCluster = model.mayDescribeCluster())
+      @endif
+    @endif
+    @if(kafka != null || model.ensemble() != null)
+      <div class="servers">
+        @if(kafka != null)@template.overview.brokers(kafka)@endif
+        @if(model.ensemble() != null)@template.overview.ensemble(model.ensemble())@endif
+      </div>
+    @endif
+    @if(!model.notChecked().isEmpty())
+      <section class="not-checked" aria-labelledby="not-checked-title">
+        <h2 id="not-checked-title">Not checked</h2>
+        <ul>
+          @for(var check : model.notChecked())<li><strong>${check.what()}.</strong> ${check.reason()}</li>@endfor
+        </ul>
+      </section>
+    @endif
+  `)
+`)
