@@ -20,6 +20,9 @@ public final class PartitionOffsetLookup {
 
   private PartitionOffsetLookup() {}
 
+  /** The first record at or after a time. Both values are -1 if there is none. */
+  public record OffsetAndTimestamp(long offset, long timestamp) {}
+
   /**
    * Returns, for each partition of the given topics, the offset of the first record at or after a
    * time. The result omits a partition that has no leader, no such record or an error.
@@ -32,32 +35,73 @@ public final class PartitionOffsetLookup {
       Collection<Metadata.Response.Topic> topics,
       long timestamp,
       Consumer<String> onFailure) {
-    Map<Integer, Map<String, List<ListOffsets.Request.Partition>>> byLeader = new TreeMap<>();
+    Map<PartitionId, Integer> leaders = leaders(topics);
+    Map<PartitionId, Long> timestamps = new HashMap<>();
+    leaders.keySet().forEach(partition -> timestamps.put(partition, timestamp));
+    Map<PartitionId, Long> offsets = new HashMap<>();
+    search(kafka, leaders, timestamps, onFailure)
+        .forEach(
+            (partition, found) -> {
+              if (found.offset() >= 0) {
+                offsets.put(partition, found.offset());
+              }
+            });
+    return offsets;
+  }
+
+  /** Returns the leader of each partition that has one. */
+  public static Map<PartitionId, Integer> leaders(Collection<Metadata.Response.Topic> topics) {
+    Map<PartitionId, Integer> leaders = new HashMap<>();
     for (Metadata.Response.Topic topic : topics) {
       for (Metadata.Response.Partition partition : topic.partitions()) {
         if (partition.leaderId() >= 0) {
-          byLeader
-              .computeIfAbsent(partition.leaderId(), leader -> new HashMap<>())
-              .computeIfAbsent(String.valueOf(topic.name()), name -> new ArrayList<>())
-              .add(new ListOffsets.Request.Partition(partition.partitionIndex(), -1, timestamp, 1));
+          leaders.put(
+              new PartitionId(String.valueOf(topic.name()), partition.partitionIndex()),
+              partition.leaderId());
         }
       }
     }
+    return leaders;
+  }
+
+  /**
+   * Looks up a separate time in each partition. The result omits a partition that has no leader or
+   * an error, but not one that has no record at or after its time.
+   *
+   * @param onFailure receives the message for each broker that did not respond
+   */
+  public static Map<PartitionId, OffsetAndTimestamp> search(
+      KafkaClusterClient kafka,
+      Map<PartitionId, Integer> leaders,
+      Map<PartitionId, Long> timestamps,
+      Consumer<String> onFailure) {
+    Map<Integer, Map<String, List<ListOffsets.Request.Partition>>> byLeader = new TreeMap<>();
+    timestamps.forEach(
+        (partition, timestamp) -> {
+          Integer leader = leaders.get(partition);
+          if (leader != null) {
+            byLeader
+                .computeIfAbsent(leader, id -> new HashMap<>())
+                .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
+                .add(new ListOffsets.Request.Partition(partition.partition(), -1, timestamp, 1));
+          }
+        });
     Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new TreeMap<>();
     byLeader.forEach((leader, partitions) -> calls.put(leader, call(partitions)));
 
-    Map<PartitionId, Long> offsets = new HashMap<>();
+    Map<PartitionId, OffsetAndTimestamp> found = new HashMap<>();
     for (ListOffsets.Response response : kafka.sendToEach(calls, onFailure).values()) {
       for (ListOffsets.Response.TopicResponse topic : response.topics()) {
         for (ListOffsets.Response.PartitionResponse partition : topic.partitions()) {
-          if (partition.errorCode() == 0 && partition.offset() >= 0) {
-            offsets.put(
-                new PartitionId(topic.name(), partition.partitionIndex()), partition.offset());
+          if (partition.errorCode() == 0) {
+            found.put(
+                new PartitionId(topic.name(), partition.partitionIndex()),
+                new OffsetAndTimestamp(partition.offset(), partition.timestamp()));
           }
         }
       }
     }
-    return offsets;
+    return found;
   }
 
   private static KafkaCall<?, ListOffsets.Response> call(
