@@ -1,0 +1,98 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.DecodeException;
+import io.castellan.kafka.protocol.message.ConsumerProtocol;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.WireReader;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Parses the assignments that the members of a classic group exchange through their coordinator.
+ * Clients write these bytes and no broker validates them, so a malformed assignment counts as
+ * empty.
+ */
+final class ClassicAssignmentParser {
+  /** The task id that stands for the connector itself. */
+  private static final int CONNECTOR_INSTANCE = -1;
+
+  // Each task repeats the name of its connector, so a small assignment could fill the heap.
+  private static final int MAX_TASKS = 1_000;
+  private static final int MAX_NAME_CHARS = 200;
+
+  private static final Codecs CODECS = Codecs.interpreted();
+
+  private ClassicAssignmentParser() {}
+
+  /** Returns a consumer's partitions by topic. */
+  static Map<String, List<Integer>> consumerPartitions(Bytes assignment) {
+    try {
+      WireReader in = new WireReader(assignment.asByteBuf());
+      in.readShort(); // Every version starts with the fields of version 0.
+      return GroupMember.byTopic(
+          CODECS.of(ConsumerProtocol.Assignment.class, 0).read(in).assignedPartitions().stream()
+              .flatMap(topic -> GroupMember.partitionsOf(topic.topic(), topic.partitions())));
+    } catch (DecodeException malformed) {
+      return Map.of();
+    }
+  }
+
+  /**
+   * Returns a Connect worker's connectors and tasks. With incremental rebalancing (KIP-415), the
+   * assignment holds only the changes to what the worker reported in its metadata when it joined.
+   */
+  static List<String> connectTasks(Bytes metadata, Bytes assignment) {
+    Set<String> tasks = new TreeSet<>();
+    try {
+      WireReader in = new WireReader(metadata.asByteBuf());
+      if (in.readShort() >= 1) {
+        in.readString(); // The worker's URL.
+        in.readLong(); // Its offset in the config topic.
+        Bytes previous = in.readBytes();
+        if (previous != null) {
+          applyConnectAssignment(previous, tasks);
+        }
+      }
+      applyConnectAssignment(assignment, tasks);
+      return List.copyOf(tasks);
+    } catch (DecodeException malformed) {
+      return List.of();
+    }
+  }
+
+  private static void applyConnectAssignment(Bytes assignment, Set<String> tasks) {
+    WireReader in = new WireReader(assignment.asByteBuf());
+    short version = in.readShort();
+    in.readShort(); // The error code.
+    in.readString(); // The leader's member id.
+    in.readString(); // The leader's URL.
+    in.readLong(); // The offset in the config topic.
+    Set<String> assigned = readConnectTasks(in);
+    if (version >= 1) {
+      tasks.removeAll(readConnectTasks(in));
+    }
+    tasks.addAll(assigned);
+  }
+
+  private static Set<String> readConnectTasks(WireReader in) {
+    Set<String> tasks = new HashSet<>();
+    for (int connectors = in.readArrayLength(Short.BYTES); connectors > 0; connectors--) {
+      String connector = abbreviate(String.valueOf(in.readString()));
+      for (int count = in.readArrayLength(Integer.BYTES); count > 0; count--) {
+        int task = in.readInt();
+        if (tasks.size() < MAX_TASKS) {
+          tasks.add(task == CONNECTOR_INSTANCE ? connector : connector + " task " + task);
+        }
+      }
+    }
+    return tasks;
+  }
+
+  private static String abbreviate(String name) {
+    return name.length() > MAX_NAME_CHARS ? name.substring(0, MAX_NAME_CHARS) + "…" : name;
+  }
+}

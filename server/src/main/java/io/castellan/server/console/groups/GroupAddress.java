@@ -1,0 +1,69 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.common.Urls;
+import io.castellan.server.console.web.Description;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a URL that names a group.
+ *
+ * <p>A group id may be empty, {@code .} or {@code ..}, none of which survives as a path segment:
+ * browsers remove dot segments even if they are percent-encoded. These ids get a leading tilde. So
+ * does an id that already looks like such a segment, which keeps the mapping unambiguous.
+ *
+ * @param group the path segment, which is the group id apart from that escape
+ * @param storage null for {@link OffsetStorage#KAFKA}
+ */
+public record GroupAddress(
+    @Description(GroupAddress.GROUP_DESCRIPTION) String group,
+    @Description(GroupAddress.STORAGE_DESCRIPTION) @Nullable OffsetStorage storage) {
+  static final String GROUP_DESCRIPTION =
+      "The group id. Prefix ~ if, apart from leading tildes, it is empty or one or two dots";
+  static final String STORAGE_DESCRIPTION = "ZOOKEEPER for a group under /consumers";
+
+  private static final Pattern NEEDS_ESCAPE = Pattern.compile("~*\\.{0,2}");
+
+  /** Where a group keeps its offsets. One id can name a different group in each. */
+  public enum OffsetStorage {
+    KAFKA,
+    ZOOKEEPER
+  }
+
+  /** Returns the address of a group. */
+  public static GroupAddress of(String id, GroupType type) {
+    return new GroupAddress(
+        NEEDS_ESCAPE.matcher(id).matches() ? "~" + id : id,
+        type == GroupType.ZOOKEEPER ? OffsetStorage.ZOOKEEPER : null);
+  }
+
+  /** Returns the group id. */
+  public String id() {
+    return group.startsWith("~") && NEEDS_ESCAPE.matcher(group).matches()
+        ? group.substring(1)
+        : group;
+  }
+
+  /** Returns the group id as it is shown, so that a blank one is visible. */
+  public String displayName() {
+    return id().isBlank() ? '"' + id() + '"' : id();
+  }
+
+  /** Returns the URL of the group's page. */
+  public String url() {
+    return withStorage(Urls.path("groups", group));
+  }
+
+  /** Returns the URL of a page or an action below the group's page. */
+  public String url(String child) {
+    return withStorage(Urls.path("groups", group, child));
+  }
+
+  boolean isInZooKeeper() {
+    return storage == OffsetStorage.ZOOKEEPER;
+  }
+
+  private String withStorage(String path) {
+    return Urls.withParameter(path, "storage", isInZooKeeper() ? "zookeeper" : null);
+  }
+}

@@ -1,0 +1,33 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The state and the members of a group.
+ *
+ * @param state as the coordinator names it, such as {@code Stable} or {@code Empty}
+ * @param assignor the assignor or, for a classic group, the selected protocol; empty if unknown
+ */
+record GroupDescription(String state, String assignor, List<GroupMember> members) {
+
+  /** Returns the member that each partition is assigned to; a share group may have several. */
+  Map<PartitionId, List<GroupMember>> membersByPartition() {
+    Map<PartitionId, List<GroupMember>> owners = new HashMap<>();
+    for (GroupMember member : members) {
+      member.assignment().entrySet().stream()
+          .flatMap(topic -> GroupMember.partitionsOf(topic.getKey(), topic.getValue()))
+          .forEach(id -> owners.computeIfAbsent(id, key -> new ArrayList<>()).add(member));
+    }
+    return owners;
+  }
+
+  /** Returns the topics of which any member has a partition. */
+  Stream<String> assignedTopics() {
+    return members.stream().flatMap(member -> member.assignment().keySet().stream());
+  }
+}

@@ -1,0 +1,184 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.CommittedOffsets.Position;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.DisplayFormat;
+import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.ConsoleSession;
+import io.castellan.server.console.web.Description;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group with one page of its partitions and one page of its members.
+ *
+ * @param warnings what could not be fetched, and why
+ */
+public record GroupDetails(
+    String id,
+    GroupType type,
+    String protocolType,
+    String state,
+    @Description("The assignor, or the protocol that a classic group selected")
+        @Nullable String assignor,
+    @Description("The id of the coordinating broker; null in ZooKeeper")
+        @Nullable Integer coordinator,
+    @Description("In records, over all topics") @Nullable Long lag,
+    @Description("The topics in which the group has offsets or assigned partitions")
+        List<String> topics,
+    ListPage<PartitionLag> partitions,
+    ListPage<GroupMember> members,
+    List<String> warnings) {
+
+  /** The order of the partitions. {@code LAG} puts the largest first. */
+  public enum SortKey {
+    PARTITION,
+    LAG
+  }
+
+  /** Which group, and which of its partitions and members, to describe. */
+  public record Selection(
+      @Description(GroupAddress.GROUP_DESCRIPTION) String group,
+      @Description(GroupAddress.STORAGE_DESCRIPTION) GroupAddress.@Nullable OffsetStorage storage,
+      @Description("Only the partitions of this topic") @Nullable String topic,
+      @Nullable SortKey sort,
+      @Description("The page of partitions") @Nullable Integer page,
+      @Nullable Integer memberPage,
+      @Nullable Integer pageSize) {
+
+    /** Returns the address of the group. */
+    public GroupAddress address() {
+      return new GroupAddress(group, storage);
+    }
+  }
+
+  /** A group's progress in one partition. A figure that is unknown is null. */
+  public record PartitionLag(
+      String topic,
+      int partition,
+      @Description("For a share group, its start offset") @Nullable Long committedOffset,
+      @Nullable Long endOffset,
+      @Description("In records") @Nullable Long lag,
+      @Description("The age of the next unconsumed record") @Nullable Long lagMs,
+      @Description("Whether lagMs comes from offset lookups, and not from the record")
+          boolean lagEstimated,
+      @Description("Whether the committed offset is before the start or after the end of the log")
+          boolean outOfRange,
+      @Description("The instance or client ids of up to 10 assigned members")
+          List<String> consumers) {
+
+    /** Returns the time lag as the page shows it. */
+    public String timeLagText() {
+      if (lagMs != null && lagMs == 0) {
+        return "0 s";
+      }
+      return (lagEstimated ? "≈ " : "") + DisplayFormat.duration(lagMs);
+    }
+  }
+
+  /** Returns the partition on this page that has the largest time lag, or null. */
+  public @Nullable PartitionLag oldestUnconsumed() {
+    return partitions.items().stream()
+        .filter(partition -> partition.lagMs() != null)
+        .max(Comparator.comparingLong(partition -> Objects.requireNonNull(partition.lagMs())))
+        .orElse(null);
+  }
+
+  static GroupDetails fetch(GroupStores stores, ConsoleSession session, Selection input) {
+    GroupStore.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
+    ListedGroup group = snapshot.group();
+    GroupDescription description = snapshot.description();
+    Map<PartitionId, Position> offsets = snapshot.offsets();
+
+    // Fetching end offsets after committed offsets keeps a commit from appearing beyond the end.
+    Set<String> warnings = new LinkedHashSet<>();
+    TopicEndOffsets ends = new TopicEndOffsets(session.kafka(), warnings::add);
+    ends.load(
+        Stream.concat(
+            offsets.keySet().stream().map(PartitionId::topic), description.assignedTopics()));
+    Map<PartitionId, List<GroupMember>> owners = description.membersByPartition();
+    Set<PartitionId> all = new TreeSet<>(offsets.keySet());
+    owners.keySet().stream().filter(ends::exists).forEach(all::add);
+
+    List<PartitionId> selected = new ArrayList<>(all);
+    selected.removeIf(id -> input.topic() != null && !id.topic().equals(input.topic()));
+    if (input.sort() == SortKey.LAG) {
+      selected.sort(
+          Comparator.comparingLong(
+              id -> -Objects.requireNonNullElse(ends.lag(id, offsets.get(id)), -1L)));
+    }
+    ListPage<PartitionId> page = ListPage.of(selected, input.page(), input.pageSize());
+    return new GroupDetails(
+        group.id(),
+        group.type(),
+        group.protocolType(),
+        description.state(),
+        description.assignor().isEmpty() ? null : description.assignor(),
+        group.coordinatorId() < 0 ? null : group.coordinatorId(),
+        ends.totalLag(offsets),
+        all.stream().map(PartitionId::topic).distinct().toList(),
+        partitionLags(session.kafka(), page, offsets, ends, owners),
+        ListPage.of(
+            description.members().stream()
+                .sorted(Comparator.comparing(GroupMember::memberId))
+                .toList(),
+            input.memberPage(),
+            input.pageSize()),
+        List.copyOf(warnings));
+  }
+
+  private static ListPage<PartitionLag> partitionLags(
+      KafkaClusterClient kafka,
+      ListPage<PartitionId> page,
+      Map<PartitionId, Position> offsets,
+      TopicEndOffsets ends,
+      Map<PartitionId, List<GroupMember>> owners) {
+    Map<PartitionId, Long> starts = ends.fetchStartOffsets(page.items());
+    Map<PartitionId, TimeLag> timeLags = new HashMap<>();
+    Map<PartitionId, Long> nextOffsets = new HashMap<>();
+    for (PartitionId id : page.items()) {
+      Position position = offsets.get(id);
+      Long end = ends.endOffset(id);
+      if (position != null && end != null) {
+        long next = Math.max(position.offset(), starts.getOrDefault(id, 0L));
+        if (next < end && position.lag(end) > 0) {
+          nextOffsets.put(id, next);
+        } else {
+          timeLags.put(id, TimeLag.NONE);
+        }
+      }
+    }
+    timeLags.putAll(TimeLag.fetch(kafka, nextOffsets));
+    return page.map(
+        id -> {
+          Position position = offsets.get(id);
+          Long end = ends.endOffset(id);
+          TimeLag timeLag = timeLags.get(id);
+          return new PartitionLag(
+              id.topic(),
+              id.partition(),
+              position == null ? null : position.offset(),
+              end,
+              ends.lag(id, position),
+              timeLag == null ? null : timeLag.millis(),
+              timeLag != null && timeLag.estimated(),
+              position != null
+                  && end != null
+                  && (position.offset() > end || position.offset() < starts.getOrDefault(id, 0L)),
+              owners.getOrDefault(id, List.of()).stream()
+                  .limit(10)
+                  .map(GroupMember::shortName)
+                  .toList());
+        });
+  }
+}

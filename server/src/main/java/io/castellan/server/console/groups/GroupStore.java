@@ -1,0 +1,42 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.CommittedOffsets.Position;
+import io.castellan.server.console.client.PartitionId;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** The place where groups keep their members and offsets, as one user may access it. */
+interface GroupStore {
+
+  /** One group with its members and its offsets. */
+  record Snapshot(
+      ListedGroup group, GroupDescription description, Map<PartitionId, Position> offsets) {
+
+    boolean isActive() {
+      return !description.members().isEmpty();
+    }
+  }
+
+  /** Returns the groups that the user may see. */
+  List<ListedGroup> list(Consumer<String> onFailure);
+
+  /** Returns the descriptions by group id, without the groups that failed. */
+  Map<String, GroupDescription> describe(List<ListedGroup> groups, Consumer<String> onFailure);
+
+  /** Passes on the id and the offsets of each group, except for those that failed. */
+  void forEachOffsets(
+      List<ListedGroup> groups,
+      BiConsumer<String, Map<PartitionId, Position>> onGroup,
+      Consumer<String> onFailure);
+
+  /** Returns one group, or throws the reason why it cannot be read completely. */
+  Snapshot load(String id);
+
+  /** Sets offsets of a group that has no members. */
+  void setOffsets(ListedGroup group, Map<PartitionId, Long> offsets);
+
+  /** Deletes a group that has no members, and its offsets. */
+  void delete(ListedGroup group);
+}

@@ -1,0 +1,132 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.CommittedOffsets.Position;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reduces the members and offsets of many groups to {@link GroupSummary} rows, holding only a batch
+ * of them in memory at a time. One instance serves one request.
+ */
+final class GroupSummarizer {
+  private static final int GROUPS_PER_DESCRIBE = 200;
+  private static final int MAX_BUFFERED_OFFSETS = 20_000;
+
+  private final TopicEndOffsets endOffsets;
+  private final @Nullable String topic;
+  private final Consumer<String> onFailure;
+  private final Map<Row, Map<PartitionId, Position>> buffered = new HashMap<>();
+  private int bufferedOffsets;
+
+  /** The figures of one group, as far as they are known. */
+  private static final class Row {
+    private @Nullable String state;
+    private @Nullable Integer members;
+    private @Nullable Integer topics;
+    private @Nullable Long lag;
+    private boolean consumesTopic;
+  }
+
+  /**
+   * Creates a summarizer.
+   *
+   * @param topic if not null, only the groups that consume it are returned, with their lag in it
+   */
+  GroupSummarizer(KafkaClusterClient kafka, @Nullable String topic, Consumer<String> onFailure) {
+    this.endOffsets = new TopicEndOffsets(kafka, onFailure);
+    this.topic = topic;
+    this.onFailure = onFailure;
+  }
+
+  /** Returns the rows in the order of the given groups. */
+  List<GroupSummary> summarize(
+      List<ListedGroup> groups, Function<ListedGroup, GroupStore> storeOf) {
+    Map<ListedGroup, Row> rows = new LinkedHashMap<>();
+    groups.forEach(group -> rows.put(group, new Row()));
+    groups.stream()
+        .collect(Collectors.groupingBy(storeOf))
+        .forEach(
+            (store, ofStore) -> {
+              Map<String, Row> byId = new HashMap<>();
+              ofStore.forEach(group -> byId.put(group.id(), rows.get(group)));
+              Function<String, Row> rowOf = id -> byId.getOrDefault(id, new Row());
+              addMembers(store, ofStore, rowOf);
+              store.forEachOffsets(
+                  ofStore, (id, offsets) -> addOffsets(rowOf.apply(id), offsets), onFailure);
+            });
+    computeBufferedLags();
+
+    List<GroupSummary> summaries = new ArrayList<>();
+    rows.forEach(
+        (group, row) -> {
+          if (topic == null || row.consumesTopic) {
+            summaries.add(
+                new GroupSummary(
+                    group.id(),
+                    group.type(),
+                    group.protocolType(),
+                    row.state,
+                    row.members,
+                    row.topics,
+                    row.lag));
+          }
+        });
+    return summaries;
+  }
+
+  private void addMembers(GroupStore store, List<ListedGroup> groups, Function<String, Row> rowOf) {
+    List<ListedGroup> mayHaveMembers = new ArrayList<>();
+    for (ListedGroup group : groups) {
+      Row row = rowOf.apply(group.id());
+      row.state = group.state().isEmpty() ? null : group.state();
+      if (group.state().equals(ListedGroup.EMPTY_STATE)) {
+        row.members = 0;
+      } else {
+        mayHaveMembers.add(group);
+      }
+    }
+    for (List<ListedGroup> batch : Batches.of(mayHaveMembers, GROUPS_PER_DESCRIBE)) {
+      store
+          .describe(batch, onFailure)
+          .forEach(
+              (id, description) -> {
+                Row row = rowOf.apply(id);
+                row.state = description.state();
+                row.members = description.members().size();
+                row.consumesTopic =
+                    description.assignedTopics().anyMatch(name -> name.equals(topic));
+              });
+    }
+  }
+
+  private void addOffsets(Row row, Map<PartitionId, Position> offsets) {
+    row.topics = (int) offsets.keySet().stream().map(PartitionId::topic).distinct().count();
+    Map<PartitionId, Position> relevant = new HashMap<>(offsets);
+    relevant.keySet().removeIf(id -> topic != null && !id.topic().equals(topic));
+    row.consumesTopic |= !relevant.isEmpty();
+    buffered.put(row, relevant);
+    bufferedOffsets += offsets.size();
+    if (bufferedOffsets > MAX_BUFFERED_OFFSETS) {
+      computeBufferedLags();
+    }
+  }
+
+  private void computeBufferedLags() {
+    endOffsets.load(
+        buffered.values().stream()
+            .flatMap(offsets -> offsets.keySet().stream())
+            .map(PartitionId::topic));
+    buffered.forEach((row, offsets) -> row.lag = endOffsets.totalLag(offsets));
+    buffered.clear();
+    bufferedOffsets = 0;
+  }
+}

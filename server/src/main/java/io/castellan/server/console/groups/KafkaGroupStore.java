@@ -1,0 +1,267 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
+import io.castellan.kafka.protocol.message.DeleteGroups;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.message.OffsetCommit;
+import io.castellan.server.console.client.CommittedOffsets;
+import io.castellan.server.console.client.CommittedOffsets.Position;
+import io.castellan.server.console.client.CoordinatedGroup;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.DisplayFormat;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** The groups that Kafka's group coordinators manage. */
+final class KafkaGroupStore implements GroupStore {
+  private static final String OFFSETS_TOPIC = "__consumer_offsets";
+
+  /** Later versions identify topics by id, which older clusters lack. */
+  private static final int LAST_COMMIT_VERSION_WITH_TOPIC_NAMES = 9;
+
+  private final KafkaClusterClient kafka;
+
+  KafkaGroupStore(KafkaClusterClient kafka) {
+    this.kafka = kafka;
+  }
+
+  @Override
+  public List<ListedGroup> list(Consumer<String> onFailure) {
+    List<Integer> brokers =
+        kafka.metadata(List.of()).brokers().stream().map(Metadata.Response.Broker::nodeId).toList();
+    if (hasOfflineCoordinator()) {
+      onFailure.accept(
+          "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
+    }
+    return CoordinatedGroup.list(kafka, brokers, onFailure).stream()
+        .map(
+            group ->
+                new ListedGroup(
+                    group.id(),
+                    GroupType.of(group.type(), group.protocolType()),
+                    group.protocolType(),
+                    group.state(),
+                    group.coordinatorId()))
+        .toList();
+  }
+
+  private boolean hasOfflineCoordinator() {
+    return kafka.metadata(List.of(OFFSETS_TOPIC)).topics().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .anyMatch(partition -> partition.leaderId() < 0);
+  }
+
+  @Override
+  public Map<String, GroupDescription> describe(
+      List<ListedGroup> groups, Consumer<String> onFailure) {
+    Map<GroupType, Map<Integer, List<String>>> batches = new TreeMap<>();
+    for (ListedGroup group : groups) {
+      batches
+          .computeIfAbsent(group.type(), type -> new TreeMap<>())
+          .computeIfAbsent(group.coordinatorId(), id -> new ArrayList<>())
+          .add(group.id());
+    }
+    List<GroupDescribeCalls.Result> results = new ArrayList<>();
+    batches.forEach(
+        (type, byCoordinator) -> {
+          Map<Integer, KafkaCall<?, List<GroupDescribeCalls.Result>>> calls = new TreeMap<>();
+          byCoordinator.forEach(
+              (broker, ids) -> calls.put(broker, GroupDescribeCalls.of(type, ids)));
+          kafka.sendToEach(calls, onFailure).values().forEach(results::addAll);
+        });
+
+    Map<String, GroupDescription> descriptions = new HashMap<>();
+    for (GroupDescribeCalls.Result result : results) {
+      if (result.errorCode() == 0) {
+        descriptions.put(result.id(), result.description());
+      } else if (result.errorCode() != ErrorCode.GROUP_ID_NOT_FOUND.code()) {
+        onFailure.accept(KafkaErrors.describe(result.errorCode(), null, "describe some groups"));
+      }
+    }
+    return descriptions;
+  }
+
+  @Override
+  public void forEachOffsets(
+      List<ListedGroup> groups,
+      BiConsumer<String, Map<PartitionId, Position>> onGroup,
+      Consumer<String> onFailure) {
+    List<CoordinatedGroup> coordinated =
+        groups.stream()
+            .map(
+                group ->
+                    new CoordinatedGroup(
+                        group.id(),
+                        group.coordinatorId(),
+                        group.type() == GroupType.SHARE ? "share" : "",
+                        "",
+                        group.state()))
+            .toList();
+    CommittedOffsets.forEach(kafka, coordinated, onGroup, onFailure);
+  }
+
+  @Override
+  public Snapshot load(String id) {
+    ListedGroup group = find(id);
+    GroupDescribeCalls.Result result =
+        kafka.send(group.coordinatorId(), GroupDescribeCalls.of(group.type(), List.of(id))).get(0);
+    KafkaErrors.check(result.errorCode(), null, "describe group " + id);
+    Map<PartitionId, Position> offsets = new HashMap<>();
+    forEachOffsets(
+        List.of(group),
+        (groupId, positions) -> offsets.putAll(positions),
+        failure -> {
+          throw ConsoleException.unavailable(failure);
+        });
+    return new Snapshot(group, result.description(), offsets);
+  }
+
+  /**
+   * Finds a group in the list. FindCoordinator would not reveal the group's type, and it creates
+   * the offsets topic, which viewing a page must not do.
+   */
+  private ListedGroup find(String id) {
+    List<String> failures = new ArrayList<>();
+    for (ListedGroup group : list(failures::add)) {
+      if (group.id().equals(id)) {
+        return group;
+      }
+    }
+    // Any broker checks the ACLs, even if it is not the coordinator.
+    short error =
+        kafka
+            .sendToAnyBroker(GroupDescribeCalls.of(GroupType.CLASSIC, List.of(id)))
+            .get(0)
+            .errorCode();
+    if (error == ErrorCode.GROUP_AUTHORIZATION_FAILED.code()) {
+      KafkaErrors.check(error, null, "describe group " + id);
+    }
+    throw failures.isEmpty()
+        ? ConsoleException.notFound(
+            "Group "
+                + id
+                + " does not exist in Kafka. A group is removed once it has no members and no offsets.")
+        : ConsoleException.unavailable("Cannot find group " + id + ". " + failures.get(0));
+  }
+
+  @Override
+  public void setOffsets(ListedGroup group, Map<PartitionId, Long> offsets) {
+    Map<PartitionId, Short> errors =
+        group.type() == GroupType.SHARE
+            ? alterStartOffsets(group, offsets)
+            : commit(group, offsets);
+    errors.values().removeIf(error -> error == 0);
+    if (errors.isEmpty()) {
+      return;
+    }
+    PartitionId first = Collections.min(errors.keySet());
+    short error = Objects.requireNonNull(errors.get(first));
+    rejectIfActive(group, error, "reset the offsets of");
+    int applied = offsets.size() - errors.size();
+    KafkaErrors.check(
+        error,
+        null,
+        "reset the offset of "
+            + first
+            + (errors.size() > 1
+                ? " and " + DisplayFormat.count(errors.size() - 1, "other partition")
+                : "")
+            + (applied > 0 ? ", although the other offsets were reset" : ""));
+  }
+
+  private Map<PartitionId, Short> commit(ListedGroup group, Map<PartitionId, Long> offsets) {
+    Map<String, List<OffsetCommit.Request.Partition>> byTopic = new TreeMap<>();
+    offsets.forEach(
+        (id, offset) ->
+            byTopic
+                .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
+                .add(new OffsetCommit.Request.Partition(id.partition(), offset, -1, -1, "")));
+    List<OffsetCommit.Request.Topic> topics = new ArrayList<>();
+    byTopic.forEach(
+        (name, list) -> topics.add(new OffsetCommit.Request.Topic(name, Uuid.ZERO, list)));
+    OffsetCommit.Response response =
+        kafka.send(
+            group.coordinatorId(),
+            KafkaCall.of(
+                    new OffsetCommit.Request(group.id(), -1, "", null, -1, topics),
+                    OffsetCommit.Response.class)
+                .versions(2, LAST_COMMIT_VERSION_WITH_TOPIC_NAMES));
+    Map<PartitionId, Short> errors = new HashMap<>();
+    for (OffsetCommit.Response.Topic topic : response.topics()) {
+      topic
+          .partitions()
+          .forEach(
+              p -> errors.put(new PartitionId(topic.name(), p.partitionIndex()), p.errorCode()));
+    }
+    return errors;
+  }
+
+  private Map<PartitionId, Short> alterStartOffsets(
+      ListedGroup group, Map<PartitionId, Long> offsets) {
+    Map<String, List<AlterShareGroupOffsets.Request.Partition>> byTopic = new TreeMap<>();
+    offsets.forEach(
+        (id, offset) ->
+            byTopic
+                .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
+                .add(new AlterShareGroupOffsets.Request.Partition(id.partition(), offset)));
+    List<AlterShareGroupOffsets.Request.Topic> topics = new ArrayList<>();
+    byTopic.forEach(
+        (name, list) -> topics.add(new AlterShareGroupOffsets.Request.Topic(name, list)));
+    AlterShareGroupOffsets.Response response =
+        kafka.send(
+            group.coordinatorId(),
+            KafkaCall.of(
+                new AlterShareGroupOffsets.Request(group.id(), topics),
+                AlterShareGroupOffsets.Response.class));
+    rejectIfActive(group, response.errorCode(), "reset the offsets of");
+    KafkaErrors.check(
+        response.errorCode(), response.errorMessage(), "reset the offsets of group " + group.id());
+    Map<PartitionId, Short> errors = new HashMap<>();
+    for (AlterShareGroupOffsets.Response.Topic topic : response.responses()) {
+      topic
+          .partitions()
+          .forEach(
+              p ->
+                  errors.put(
+                      new PartitionId(topic.topicName(), p.partitionIndex()), p.errorCode()));
+    }
+    return errors;
+  }
+
+  @Override
+  public void delete(ListedGroup group) {
+    DeleteGroups.Response.DeletableGroupResult result =
+        kafka
+            .send(
+                group.coordinatorId(),
+                KafkaCall.of(
+                    new DeleteGroups.Request(List.of(group.id())), DeleteGroups.Response.class))
+            .results()
+            .get(0);
+    rejectIfActive(group, result.errorCode(), "delete");
+    KafkaErrors.check(result.errorCode(), result.errorMessage(), "delete group " + group.id());
+  }
+
+  /** Recognizes the errors that mean that a member has joined since the group was described. */
+  private static void rejectIfActive(ListedGroup group, short errorCode, String attempt) {
+    ErrorCode error = ErrorCode.forCode(errorCode);
+    if (error == ErrorCode.NON_EMPTY_GROUP
+        || error == ErrorCode.UNKNOWN_MEMBER_ID
+        || error == ErrorCode.REBALANCE_IN_PROGRESS) {
+      throw group.stillActive(attempt);
+    }
+  }
+}

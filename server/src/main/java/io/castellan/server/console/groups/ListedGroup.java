@@ -1,0 +1,25 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.common.ConsoleException;
+
+/**
+ * A group as a {@link GroupStore} lists it.
+ *
+ * @param state empty if only a description reveals it
+ * @param coordinatorId -1 for a group in ZooKeeper
+ */
+record ListedGroup(
+    String id, GroupType type, String protocolType, String state, int coordinatorId) {
+  static final String EMPTY_STATE = "Empty";
+
+  /** Returns the failure for a change that needs all members to have left. */
+  ConsoleException stillActive(String attempt) {
+    return ConsoleException.conflict(
+        "Cannot "
+            + attempt
+            + " group "
+            + id
+            + " while it has members. Stop all its clients, wait until its state is Empty, and try"
+            + " again. A static or crashed member leaves only when its session times out.");
+  }
+}

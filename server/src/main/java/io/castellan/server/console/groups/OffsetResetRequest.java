@@ -1,0 +1,88 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.Description;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Which offsets of a group to reset, and to what. */
+public record OffsetResetRequest(
+    @Description(GroupAddress.GROUP_DESCRIPTION) String group,
+    @Description(GroupAddress.STORAGE_DESCRIPTION) GroupAddress.@Nullable OffsetStorage storage,
+    @Description("Without it, the preview has no changes") @Nullable Target to,
+    @Description("For TIME: ISO 8601, in UTC unless it has an offset, or milliseconds since 1970")
+        @Nullable String time,
+    @Description("For OFFSET") @Nullable Long offset,
+    @Description("For SHIFT: the number of records to skip; negative to consume again")
+        @Nullable Long shiftBy,
+    @Description("The default is every partition in which the group has an offset")
+        @Nullable String topic,
+    @Description("The default is all partitions of the topic") List<Integer> partitions) {
+
+  /** What the offsets are reset to. */
+  public enum Target {
+    EARLIEST,
+    LATEST,
+    TIME,
+    OFFSET,
+    SHIFT
+  }
+
+  /** Rejects a request that lacks the value for its target. */
+  public OffsetResetRequest {
+    topic = topic == null || topic.isBlank() ? null : topic.strip();
+    if (topic == null && !partitions.isEmpty()) {
+      throw ConsoleException.badRequest("Choose the topic that the partitions belong to.");
+    } else if (to == Target.TIME) {
+      parseTime(time);
+    } else if (to == Target.OFFSET && (offset == null || offset < 0)) {
+      throw ConsoleException.badRequest("offset is required, and must be 0 or more.");
+    } else if (to == Target.SHIFT && shiftBy == null) {
+      throw ConsoleException.badRequest("shiftBy is required.");
+    }
+  }
+
+  /** Returns the address of the group. */
+  public GroupAddress address() {
+    return new GroupAddress(group, storage);
+  }
+
+  /** Returns the time in the format of a datetime-local field, or null for another target. */
+  public @Nullable String timeFieldValue() {
+    return to == Target.TIME
+        ? LocalDateTime.ofInstant(Instant.ofEpochMilli(timeMs()), ZoneOffset.UTC).toString()
+        : null;
+  }
+
+  long timeMs() {
+    return parseTime(time);
+  }
+
+  private static long parseTime(@Nullable String time) {
+    String text = Objects.requireNonNullElse(time, "").strip().replace(' ', 'T');
+    long millis;
+    try {
+      if (text.matches("\\d{1,18}")) {
+        millis = Long.parseLong(text);
+      } else if (text.matches(".*T.*[Zz+-].*")) {
+        millis = OffsetDateTime.parse(text).toInstant().toEpochMilli();
+      } else {
+        millis = LocalDateTime.parse(text).toInstant(ZoneOffset.UTC).toEpochMilli();
+      }
+    } catch (DateTimeException | ArithmeticException e) {
+      millis = -1;
+    }
+    // ListOffsets gives negative timestamps special meanings.
+    if (millis < 0) {
+      throw ConsoleException.badRequest(
+          "time must be a date and time from 1970 on, such as 2026-01-31T08:00:00Z, or milliseconds since 1970.");
+    }
+    return millis;
+  }
+}

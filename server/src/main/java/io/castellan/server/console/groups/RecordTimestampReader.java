@@ -1,0 +1,157 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.RecordReader;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Reads the timestamp of the next record at an offset with Fetch, which needs Read permission. */
+final class RecordTimestampReader {
+  /** The result for a partition in which only transaction markers follow the offset. */
+  static final long NO_RECORD = Long.MAX_VALUE;
+
+  /**
+   * A broker exceeds these sizes only for the first batch of a response, so partitions with large
+   * batches take one round each.
+   */
+  private static final int PARTITION_BYTES = 20 << 10;
+
+  private static final int RESPONSE_BYTES = 1 << 20;
+  private static final int MAX_ROUNDS = 12;
+  private static final int MAX_DECOMPRESSED_BYTES = 16 << 20;
+
+  /** Later versions identify topics by id, which older clusters lack. */
+  private static final int LAST_VERSION_WITH_TOPIC_NAMES = 12;
+
+  private RecordTimestampReader() {}
+
+  /**
+   * The outcome of one Fetch for one partition.
+   *
+   * @param timestamp negative if the response has no timestamp for the partition
+   * @param nextOffset where to continue in that case, or negative to give up
+   */
+  private record Outcome(PartitionId partition, long timestamp, long nextOffset) {}
+
+  /**
+   * Returns the timestamps by partition. It omits the partitions that failed, whose records have no
+   * timestamps, or that did not fit into the bounded number of requests.
+   */
+  static Map<PartitionId, Long> read(
+      KafkaClusterClient kafka, Map<PartitionId, Integer> leaders, Map<PartitionId, Long> offsets) {
+    Map<PartitionId, Long> timestamps = new HashMap<>();
+    Map<PartitionId, Long> pending = offsets;
+    for (int round = 0; round < MAX_ROUNDS && !pending.isEmpty(); round++) {
+      Map<Integer, Map<PartitionId, Long>> byLeader = new HashMap<>();
+      pending.forEach(
+          (id, offset) ->
+              byLeader.computeIfAbsent(leaders.get(id), key -> new HashMap<>()).put(id, offset));
+      Map<Integer, KafkaCall<?, List<Outcome>>> calls = new HashMap<>();
+      byLeader.forEach((leader, positions) -> calls.put(leader, call(positions)));
+
+      Map<PartitionId, Long> remaining = new HashMap<>();
+      for (List<Outcome> outcomes : kafka.sendToEach(calls, failure -> {}).values()) {
+        for (Outcome outcome : outcomes) {
+          if (outcome.timestamp() >= 0) {
+            timestamps.put(outcome.partition(), outcome.timestamp());
+          } else if (outcome.nextOffset() >= 0) {
+            remaining.put(outcome.partition(), outcome.nextOffset());
+          }
+        }
+      }
+      pending = remaining.equals(pending) ? Map.of() : remaining;
+    }
+    return timestamps;
+  }
+
+  private static KafkaCall<?, List<Outcome>> call(Map<PartitionId, Long> offsets) {
+    Map<String, List<Fetch.Request.Partition>> byTopic = new TreeMap<>();
+    offsets.forEach(
+        (id, offset) ->
+            byTopic
+                .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
+                .add(
+                    new Fetch.Request.Partition(
+                        id.partition(),
+                        -1,
+                        offset,
+                        -1,
+                        -1,
+                        PARTITION_BYTES,
+                        Uuid.ZERO,
+                        Long.MAX_VALUE)));
+    List<Fetch.Request.Topic> topics = new ArrayList<>();
+    byTopic.forEach((name, list) -> topics.add(new Fetch.Request.Topic(name, Uuid.ZERO, list)));
+    Fetch.Request request =
+        new Fetch.Request(
+            null,
+            -1,
+            new Fetch.Request.ReplicaState(-1, -1),
+            0,
+            0,
+            RESPONSE_BYTES,
+            (byte) 0,
+            0,
+            -1,
+            topics,
+            List.of(),
+            "");
+    return KafkaCall.of(request, Fetch.Response.class)
+        .versions(4, LAST_VERSION_WITH_TOPIC_NAMES)
+        .map(response -> outcomes(response, offsets));
+  }
+
+  private static List<Outcome> outcomes(Fetch.Response response, Map<PartitionId, Long> offsets) {
+    List<Outcome> outcomes = new ArrayList<>();
+    for (Fetch.Response.FetchableTopicResponse topic : response.responses()) {
+      for (Fetch.Response.PartitionData data : topic.partitions()) {
+        PartitionId id = new PartitionId(topic.topic(), data.partitionIndex());
+        Long offset = offsets.get(id);
+        if (offset != null && data.errorCode() == 0) {
+          outcomes.add(firstRecord(id, data, offset));
+        }
+      }
+    }
+    return outcomes;
+  }
+
+  private static Outcome firstRecord(
+      PartitionId id, Fetch.Response.PartitionData data, long offset) {
+    long next = offset;
+    if (data.records() instanceof BufferedRecords payload) {
+      Records batches = new Records().wrap(payload.buffer());
+      try (RecordReader reader =
+          new RecordReader(RecordReader.Depth.SHAPE, MAX_DECOMPRESSED_BYTES)
+              .maxExpandedBytes(MAX_DECOMPRESSED_BYTES)) {
+        while (batches.next()) {
+          if (batches.magic() != RecordBatch.MAGIC) {
+            return new Outcome(id, batches.maxTimestamp(), -1);
+          }
+          if (!batches.batch().isControl()) {
+            reader.open(batches.batch());
+            while (reader.next()) {
+              if (reader.record().offset() >= offset) {
+                return new Outcome(id, reader.record().timestamp(), -1);
+              }
+            }
+          }
+          next = Math.max(next, batches.lastOffset() + 1);
+        }
+      } catch (InvalidRecordException e) {
+        return new Outcome(id, -1, -1);
+      }
+    }
+    return new Outcome(id, next >= data.highWatermark() ? NO_RECORD : -1, next);
+  }
+}

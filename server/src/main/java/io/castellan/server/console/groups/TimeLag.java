@@ -1,0 +1,109 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * The age of the next record that a group has not consumed.
+ *
+ * @param estimated whether it comes from a {@link RecordAgeSearch} and not from the record itself
+ */
+record TimeLag(long millis, boolean estimated) {
+  static final TimeLag NONE = new TimeLag(0, false);
+
+  private static final int READ_OPERATION = 3;
+
+  /**
+   * Returns the time lag of partitions, omitting those for which it cannot be found.
+   *
+   * @param offsets the offset of the next record, which must be below the end offset
+   */
+  static Map<PartitionId, TimeLag> fetch(KafkaClusterClient kafka, Map<PartitionId, Long> offsets) {
+    if (offsets.isEmpty()) {
+      return Map.of();
+    }
+    // Checking the permission first avoids an entry in the authorizer log for every denied Fetch.
+    List<Metadata.Response.Topic> topics = metadataWithPermissions(kafka, offsets.keySet());
+    Map<PartitionId, Integer> leaders = PartitionOffsetLookup.leaders(topics);
+    Map<PartitionId, Long> readable = new HashMap<>(offsets);
+    readable
+        .keySet()
+        .retainAll(
+            PartitionOffsetLookup.leaders(topics.stream().filter(TimeLag::mayRead).toList())
+                .keySet());
+
+    Map<PartitionId, Long> timestamps = RecordTimestampReader.read(kafka, leaders, readable);
+    long nowMs = System.currentTimeMillis();
+    Map<PartitionId, TimeLag> lags = new HashMap<>();
+    Map<PartitionId, RecordAgeSearch> searches = new HashMap<>();
+    offsets.forEach(
+        (id, offset) -> {
+          Long timestamp = timestamps.get(id);
+          if (timestamp != null) {
+            lags.put(id, new TimeLag(Math.max(0, nowMs - timestamp), false));
+          } else if (leaders.containsKey(id)) {
+            searches.put(id, new RecordAgeSearch(offset, nowMs));
+          }
+        });
+    lags.putAll(estimate(kafka, leaders, searches));
+    return lags;
+  }
+
+  private static boolean mayRead(Metadata.Response.Topic topic) {
+    return (topic.topicAuthorizedOperations() & (1 << READ_OPERATION)) != 0;
+  }
+
+  private static List<Metadata.Response.Topic> metadataWithPermissions(
+      KafkaClusterClient kafka, Set<PartitionId> partitions) {
+    List<Metadata.Request.Topic> topics =
+        partitions.stream()
+            .map(id -> new Metadata.Request.Topic(Uuid.ZERO, id.topic()))
+            .distinct()
+            .toList();
+    return kafka
+        .sendToAnyBroker(
+            KafkaCall.byVersion(
+                    version -> new Metadata.Request(topics, false, false, version >= 8),
+                    Metadata.Response.class)
+                .since(4))
+        .topics();
+  }
+
+  /** Runs all searches side by side, with one request to each leader in a round. */
+  private static Map<PartitionId, TimeLag> estimate(
+      KafkaClusterClient kafka,
+      Map<PartitionId, Integer> leaders,
+      Map<PartitionId, RecordAgeSearch> searches) {
+    Map<PartitionId, TimeLag> lags = new HashMap<>();
+    Map<PartitionId, RecordAgeSearch> pending = new HashMap<>(searches);
+    for (int round = 0; round < RecordAgeSearch.MAX_LOOKUPS && !pending.isEmpty(); round++) {
+      Map<PartitionId, Long> timestamps = new HashMap<>();
+      pending.forEach((id, search) -> timestamps.put(id, search.nextTimestamp()));
+      Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> found =
+          PartitionOffsetLookup.search(kafka, leaders, timestamps, failure -> {});
+      pending.keySet().retainAll(found.keySet());
+      found.forEach(
+          (id, record) -> {
+            RecordAgeSearch search = Objects.requireNonNull(pending.get(id));
+            search.accept(record.offset(), record.timestamp());
+            if (search.isDone()) {
+              pending.remove(id);
+              Long ageMs = search.ageMs();
+              if (ageMs != null) {
+                lags.put(id, new TimeLag(ageMs, true));
+              }
+            }
+          });
+    }
+    return lags;
+  }
+}

@@ -1,0 +1,90 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.CommittedOffsets;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The partitions and end offsets of the topics that one request needs, each fetched once. */
+final class TopicEndOffsets {
+  private final KafkaClusterClient kafka;
+  private final Consumer<String> onFailure;
+  private final Map<String, Metadata.Response.Topic> topics = new HashMap<>();
+  private final Map<PartitionId, Long> endOffsets = new HashMap<>();
+
+  /** Creates an empty cache. {@code onFailure} receives the reasons for missing end offsets. */
+  TopicEndOffsets(KafkaClusterClient kafka, Consumer<String> onFailure) {
+    this.kafka = kafka;
+    this.onFailure = onFailure;
+  }
+
+  /** Fetches the topics that are not known yet. */
+  void load(Stream<String> names) {
+    List<String> missing = names.distinct().filter(name -> !topics.containsKey(name)).toList();
+    if (missing.isEmpty()) {
+      return;
+    }
+    List<Metadata.Response.Topic> fetched = kafka.metadata(missing).topics();
+    fetched.forEach(topic -> topics.put(String.valueOf(topic.name()), topic));
+    Map<PartitionId, Long> ends =
+        PartitionOffsetLookup.fetch(kafka, fetched, PartitionOffsetLookup.LATEST, onFailure);
+    if (ends.size() < fetched.stream().mapToInt(topic -> topic.partitions().size()).sum()) {
+      onFailure.accept("Some partitions have no available leader, so their lag is not included.");
+    }
+    endOffsets.putAll(ends);
+  }
+
+  /** Returns whether a partition of a loaded topic exists and the user may describe it. */
+  boolean exists(PartitionId id) {
+    Metadata.Response.Topic topic = topics.get(id.topic());
+    return topic != null && id.partition() >= 0 && id.partition() < topic.partitions().size();
+  }
+
+  /** Returns the high watermark of a partition of a loaded topic, or null if it is unknown. */
+  @Nullable Long endOffset(PartitionId id) {
+    return endOffsets.get(id);
+  }
+
+  /** Returns the lag of a position, or null if the position or the end offset is unknown. */
+  @Nullable Long lag(PartitionId id, CommittedOffsets.@Nullable Position position) {
+    Long end = endOffsets.get(id);
+    return end == null || position == null ? null : position.lag(end);
+  }
+
+  /** Returns the sum of the lags that are known, or null if none is. */
+  @Nullable Long totalLag(Map<PartitionId, CommittedOffsets.Position> positions) {
+    return positions.entrySet().stream()
+        .map(entry -> lag(entry.getKey(), entry.getValue()))
+        .filter(Objects::nonNull)
+        .reduce(Long::sum)
+        .orElse(null);
+  }
+
+  /** Returns the log start offsets of partitions of the loaded topics. */
+  Map<PartitionId, Long> fetchStartOffsets(Collection<PartitionId> partitions) {
+    Map<PartitionId, Long> starts = new HashMap<>();
+    search(partitions, PartitionOffsetLookup.EARLIEST)
+        .forEach((id, found) -> starts.put(id, found.offset()));
+    return starts;
+  }
+
+  /**
+   * Looks up a time in partitions of the loaded topics; see {@link PartitionOffsetLookup#search}.
+   */
+  Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> search(
+      Collection<PartitionId> partitions, long timestamp) {
+    Map<PartitionId, Long> timestamps = new HashMap<>();
+    partitions.forEach(id -> timestamps.put(id, timestamp));
+    return PartitionOffsetLookup.search(
+        kafka, PartitionOffsetLookup.leaders(topics.values()), timestamps, onFailure);
+  }
+}

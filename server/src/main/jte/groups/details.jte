@@ -1,0 +1,49 @@
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.groups.GroupDetails
+@import io.castellan.server.console.groups.GroupType
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param GroupDetails.Selection input
+@param GroupDetails model
+!{var address = input.address();}
+!{boolean consumes = model.type().consumesPartitions() || !model.topics().isEmpty();}
+!{var oldest = model.oldestUnconsumed();}
+@template.layout(page = page, title = address.displayName(), content = @`
+  <header class="page-header">
+    <div>
+      <a class="breadcrumb" href="/groups">Groups</a>
+      <h1>${address.displayName()}</h1>
+      <p class="muted wrap">
+        ${model.type() == GroupType.OTHER ? "Group of protocol type " + model.protocolType() : model.type().label() + " group"}
+        @if(model.coordinator() != null) · coordinated by <a href="${Urls.path("brokers", model.coordinator())}">broker ${model.coordinator()}</a>@endif
+      </p>
+    </div>
+    @if(!page.isReadOnly())
+      <div class="actions">
+        @if(consumes)<a class="button" href="${Urls.withParameter(address.url("reset"), "topic", input.topic())}">Reset offsets</a>@endif
+        @template.components.actionForm(page = page, action = address.url(), method = "DELETE", cssClass = "form inline", content = @`
+          <button class="danger">Delete group</button>
+        `)
+      </div>
+    @endif
+  </header>
+  @template.components.live(page = page, content = @`
+    @template.components.warnings(model.warnings())
+    <dl class="stats">
+      <div><dt>State</dt><dd>@template.groups.state(model.state())</dd></div>
+      @template.components.stat(label = "Members", value = number(model.members().total()), detail = model.assignor() == null ? null : (consumes ? "Assignor: " : "Protocol: ") + model.assignor())
+      @if(consumes)
+        @template.components.stat(label = "Lag", value = number(model.lag()), detail = "Records in " + count(model.topics().size(), "topic"))
+        @template.components.stat(label = "Time lag", value = oldest == null ? duration(null) : oldest.timeLagText(), detail = model.partitions().pageCount() > 1 || input.topic() != null ? "Largest of the partitions shown" : "Oldest unconsumed record")
+      @endif
+    </dl>
+    @if(consumes)@template.groups.partitions(page = page, input = input, model = model)@endif
+    @template.groups.members(page = page, members = model.members())
+  `)
+  @if(consumes && model.type() != GroupType.ZOOKEEPER)
+    @template.components.chartPanel(page = page, content = @`
+      @template.components.chart(title = "Lag", metric = "lag", group = model.id())
+    `)
+  @endif
+`)

@@ -1,0 +1,8 @@
+@import io.castellan.server.console.groups.GroupList
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param GroupList.Search input
+@param GroupList model
+@template.topics.topicPage(page = page, topic = input.topic(), content = @`
+  @template.groups.table(page = page, input = input, model = model)
+`)
