@@ -190,7 +190,7 @@ public final class TestEnsemble implements AutoCloseable {
     }
   }
 
-  void stop(long id) {
+  public void stop(long id) {
     ZooKeeperServer server = servers.remove(id);
     if (server != null) {
       server.close();
@@ -220,7 +220,7 @@ public final class TestEnsemble implements AutoCloseable {
     return Objects.requireNonNull(clientPorts.get(id));
   }
 
-  String connectString() {
+  public String connectString() {
     List<String> all = new ArrayList<>();
     clientPorts.values().forEach(port -> all.add("127.0.0.1:" + port));
     return String.join(",", all);
@@ -259,7 +259,7 @@ public final class TestEnsemble implements AutoCloseable {
   }
 
   /** Returns an Apache ZooKeeper client that is connected to the given server. */
-  ZooKeeper client(long id) throws Exception {
+  public ZooKeeper client(long id) throws Exception {
     ZooKeeper client = new ZooKeeper("127.0.0.1:" + port(id), 20_000, event -> {});
     await("the client to connect", () -> client.getState().isConnected());
     return client;

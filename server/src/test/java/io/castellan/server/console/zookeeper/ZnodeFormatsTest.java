@@ -1,0 +1,94 @@
+package io.castellan.server.console.zookeeper;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.zookeeper.DataView.Format;
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests how znode data and ACLs are masked, shown and parsed. */
+class ZnodeFormatsTest {
+  @Test
+  void passwordAndUnknownKeysOfBrokerConfigAreMaskedUnderAnyChroot() {
+    String config =
+        "{'version':1,'config':{'log.cleaner.threads':'2','listener.name.a.ssl.keystore.type':'JKS',"
+            + "'listener.name.a.ssl.key.password':'%1$s','listener.name.a.plain.sasl.jaas.config':'%1$s','custom':'%1$s'}}";
+    assertEquals(
+        config.formatted("[hidden]"), mask("/other/config/brokers/1", config.formatted("secret")));
+  }
+
+  @Test
+  void quotasAndOtherZnodesAreNotMasked() {
+    assertNull(mask("/config/users/ann", "{'version':1,'config':{'producer_byte_rate':'1.0E7'}}"));
+    assertNull(mask("/app/users/ann", "salt=secret"));
+  }
+
+  @Test
+  void tokensAndUnexpectedDataAreMaskedWhole() {
+    assertEquals("[hidden]", mask("/delegation_token/tokens/abc", "{'version':3,'owner':'ann'}"));
+    for (String data :
+        List.of(
+            "salt=secret",
+            "{'version':1,'config':{}} secret",
+            "{'version':1,'config':{'k':'secret','k':'1'}}",
+            "{'version':1,'config':{},'other':'secret'}")) {
+      assertEquals("[hidden]", mask("/config/users/ann", data), data);
+    }
+  }
+
+  @Test
+  void textIsEditedAsHexUnlessItSurvivesTextArea() {
+    assertEquals(DataEncoding.TEXT_LF, DataEncoding.forEditing("\nä\n".getBytes(UTF_8)));
+    assertEquals(DataEncoding.TEXT_CRLF, DataEncoding.forEditing("a\r\nb".getBytes(UTF_8)));
+    for (String text : List.of("a\r\nb\n", "a\rb", "a\0")) {
+      assertEquals(DataEncoding.HEX, DataEncoding.forEditing(text.getBytes(UTF_8)), text);
+    }
+    assertEquals(DataEncoding.HEX, DataEncoding.forEditing(new byte[] {(byte) 0xe4}));
+  }
+
+  @Test
+  void jsonIsIndentedWithItsNumbersUnchanged() {
+    assertEquals("{\n  \"a\": 1.10,\n  \"b\": {}\n}", view("{\"a\":1.10,\"b\":{}}").content());
+    for (String text : List.of("12", "{\"a\":", "{} {}", "[".repeat(40) + "]".repeat(40))) {
+      assertEquals(Format.TEXT, view(text).format(), text);
+    }
+  }
+
+  @Test
+  void aclEntriesMayHaveColonsAndCommasInTheirIds() {
+    assertEquals(
+        List.of(
+            new Acl(1, new Id("ip", "::1")),
+            new Acl(3, new Id("x509", "CN=a,O=b")),
+            new Acl(31, Id.AUTH)),
+        AclEntry.parse(List.of("ip:::1:r,x509:CN=a,O=b:rw\r\nauth::cdrwa"), List.of()));
+  }
+
+  @Test
+  void aclEntryWithPasswordInPlaceOfHashIsRejectedWithoutQuotingIt() {
+    ConsoleException failure =
+        assertThrows(
+            ConsoleException.class,
+            () -> AclEntry.parse(List.of("digest:ann:hunter2:r"), List.of()));
+    assertFalse(failure.getMessage().contains("hunter2"));
+  }
+
+  private static DataView view(String text) {
+    return DataView.of(
+        new ZnodeData(text, DataEncoding.BASE64.encode(text.getBytes(UTF_8)), false), null);
+  }
+
+  /** Masks JSON that is written with single quotes. */
+  private static @Nullable String mask(String path, String json) {
+    byte[] masked = KafkaSecretMasker.mask(path, json.replace('\'', '"').getBytes(UTF_8));
+    return masked == null ? null : new String(masked, UTF_8).replace('"', '\'');
+  }
+}
