@@ -1,0 +1,87 @@
+package io.castellan.server.console.access;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeAcls;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.ConsoleSession;
+import io.castellan.server.console.web.Description;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One page of the cluster's ACLs.
+ *
+ * @param warnings what could not be shown, and why
+ */
+public record AclList(
+    @Description("False if the cluster has no authorizer, and so allows every request")
+        boolean authorizerEnabled,
+    ListPage<AclBinding> acls,
+    List<String> warnings) {
+  /** The pattern type of a filter for all literal, wildcard and prefixed ACLs that cover a name. */
+  private static final byte MATCH = 2;
+
+  private static final Comparator<AclBinding> ORDER =
+      Comparator.comparing(AclBinding::principal)
+          .thenComparing(AclBinding::resourceType)
+          .thenComparing(AclBinding::resourceName)
+          .thenComparing(AclBinding::patternType)
+          .thenComparing(AclBinding::operation)
+          .thenComparing(AclBinding::permission)
+          .thenComparing(AclBinding::host);
+
+  /** Which ACLs to list. */
+  public record AclSearch(
+      @Description("Text that the principal, resource name or host must contain, ignoring case")
+          @Nullable String search,
+      AclBinding.@Nullable ResourceType resourceType,
+      @Description("A resource name; lists the literal, prefixed and wildcard ACLs that cover it")
+          @Nullable String appliesTo,
+      @Nullable Integer page,
+      @Nullable Integer pageSize) {}
+
+  static AclList fetch(ConsoleSession session, AclSearch input) {
+    DescribeAcls.Response response =
+        describe(
+            session.kafka(),
+            new DescribeAcls.Request(
+                input.resourceType() == null ? AclBinding.ANY : input.resourceType().code(),
+                input.appliesTo(),
+                input.appliesTo() == null ? AclBinding.ANY : MATCH,
+                null, null, AclBinding.ANY, AclBinding.ANY));
+    boolean enabled = response.errorCode() != ErrorCode.SECURITY_DISABLED.code();
+    if (enabled) {
+      KafkaErrors.check(response.errorCode(), response.errorMessage(), "list ACLs");
+    }
+    String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
+    List<AclBinding> acls = new ArrayList<>();
+    Set<String> warnings = new LinkedHashSet<>();
+    for (DescribeAcls.Response.Resource resource : response.resources()) {
+      for (DescribeAcls.Response.AclDescription entry : resource.acls()) {
+        AclBinding acl = AclBinding.of(resource, entry);
+        if (acl == null) {
+          warnings.add("Some ACLs are of a kind that this console does not know. Use kafka-acls.sh.");
+        } else if (Stream.of(acl.principal(), acl.resourceName(), acl.host())
+            .anyMatch(field -> field.toLowerCase(Locale.ROOT).contains(text))) {
+          acls.add(acl);
+        }
+      }
+    }
+    acls.sort(ORDER);
+    return new AclList(enabled, ListPage.of(acls, input.page(), input.pageSize()), List.copyOf(warnings));
+  }
+
+  static DescribeAcls.Response describe(KafkaClusterClient kafka, DescribeAcls.Request filter) {
+    return kafka.sendToAnyBroker(KafkaCall.of(filter, DescribeAcls.Response.class).since(1));
+  }
+}

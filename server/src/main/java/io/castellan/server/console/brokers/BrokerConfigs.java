@@ -1,0 +1,83 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.server.console.client.ConfigResource;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.ConsoleSession;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The config of one broker or the dynamic defaults of all brokers, and the actions that change it.
+ *
+ * <p>Any value may be a secret, so none appears in an action's result or description.
+ */
+public record BrokerConfigs(List<ConfigResource.ConfigEntry> configs) {
+  /** The resource that holds the dynamic defaults of all brokers. */
+  public static final ConfigResource DEFAULTS = new ConfigResource(ConfigResource.Type.BROKER, "");
+
+  record BrokerKey(int id, String key) {
+    BrokerKey {
+      key = checked(key);
+    }
+  }
+
+  record BrokerValue(int id, String key, @Nullable String value) {
+    BrokerValue {
+      key = checked(key);
+    }
+  }
+
+  record DefaultKey(String key) {
+    DefaultKey {
+      key = checked(key);
+    }
+  }
+
+  record DefaultValue(String key, @Nullable String value) {
+    DefaultValue {
+      key = checked(key);
+    }
+  }
+
+  /** Keys are logged, so a {@code key=secret} pair typed into the key field must not pass. */
+  private static String checked(String key) {
+    if (!key.strip().matches("[\\w.-]{1,255}")) {
+      throw ConsoleException.badRequest(
+          "A config key has up to 255 letters, digits, dots, underscores and hyphens.");
+    }
+    return key.strip();
+  }
+
+  static BrokerConfigs fetch(ConsoleSession session, ConfigResource resource) {
+    return new BrokerConfigs(resource.describe(session.kafka()));
+  }
+
+  /** Sets a key. A null value stands for the empty string, which a form cannot send. */
+  static String set(
+      ConsoleSession session, ConfigResource resource, String key, @Nullable String value) {
+    resource.alter(session.kafka(), key, Objects.requireNonNullElse(value, ""));
+    return "Changed " + key + " of " + resource + ".";
+  }
+
+  static String reset(ConsoleSession session, ConfigResource resource, String key) {
+    resource.alter(session.kafka(), key, null);
+    return "Reset " + key + " of " + resource + ".";
+  }
+
+  /**
+   * Returns a warning if changing this key can lose records or clients, and otherwise null. The
+   * confirmation form repeats the value, so no key with a secret value may be listed here.
+   */
+  static @Nullable String consequencesOfChanging(String key) {
+    return switch (key) {
+      case "log.retention.ms", "log.retention.bytes", "log.cleanup.policy" ->
+          "This applies to every topic that does not override it, and may delete records.";
+      case "unclean.leader.election.enable" ->
+          "An unclean leader election can lose acknowledged records.";
+      case "listeners", "advertised.listeners", "listener.security.protocol.map" ->
+          "A wrong value can make the broker unreachable, also for this console.";
+      default -> null;
+    };
+  }
+}

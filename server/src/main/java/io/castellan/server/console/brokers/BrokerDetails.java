@@ -1,0 +1,23 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.server.console.web.ConsoleSession;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * One broker with its log directories.
+ *
+ * @param warnings what could not be fetched, and why
+ */
+public record BrokerDetails(BrokerList.BrokerSummary broker, List<String> warnings) {
+
+  static BrokerDetails fetch(ConsoleSession session, BrokerRoutes.BrokerId input) {
+    ClusterAssignment cluster = ClusterAssignment.fetch(session.kafka());
+    cluster.requireKnown(input.id());
+    Set<String> warnings = new LinkedHashSet<>();
+    BrokerList.BrokerSummary broker =
+        BrokerList.summarize(session.kafka(), cluster, Set.of(input.id()), warnings).get(0);
+    return new BrokerDetails(broker, List.copyOf(warnings));
+  }
+}

@@ -1,0 +1,128 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.LogDirUsage;
+import io.castellan.server.console.web.ConsoleSession;
+import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.NoParameters;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The brokers of the cluster. The counts cover the topics that the user may describe.
+ *
+ * @param warnings what could not be fetched, and why
+ */
+public record BrokerList(
+    List<BrokerSummary> brokers,
+    @Description("Partitions whose preferred leader is in sync but is not the leader")
+        int electablePartitions,
+    @Description("Whether a broker has a replication throttle") boolean throttled,
+    List<String> warnings) {
+
+  /** One row of the broker list. */
+  public record BrokerSummary(
+      int id,
+      @Description("False for a broker that has replicas but is down") boolean live,
+      @Nullable String address,
+      @Nullable String rack,
+      @Description("Always false in an Apache Kafka cluster in KRaft mode") boolean controller,
+      int replicas,
+      int outOfSyncReplicas,
+      int leaders,
+      int preferredLeaders,
+      @Description("Empty without Describe on the cluster") List<LogDirectory> logDirs) {
+
+    /** Returns the size of all replicas, or null if it is unknown. */
+    public @Nullable Long sizeBytes() {
+      return logDirs.stream().map(LogDirectory::sizeBytes).reduce(Long::sum).orElse(null);
+    }
+
+    /** Returns how full the fullest volume is, or null if the broker does not report it. */
+    public @Nullable Integer highestUsedPercent() {
+      return logDirs.stream()
+          .map(LogDirectory::usedPercent)
+          .filter(Objects::nonNull)
+          .max(Integer::compare)
+          .orElse(null);
+    }
+  }
+
+  static BrokerList fetch(ConsoleSession session, NoParameters input) {
+    KafkaClusterClient kafka = session.kafka();
+    ClusterAssignment cluster = ClusterAssignment.fetch(kafka);
+    Set<String> warnings = new LinkedHashSet<>();
+    return new BrokerList(
+        summarize(kafka, cluster, cluster.brokerIds(), warnings),
+        cluster.electablePartitions().size(),
+        !ReassignmentThrottle.fetchRates(kafka, cluster.liveBrokers().keySet(), warnings::add)
+            .isEmpty(),
+        List.copyOf(warnings));
+  }
+
+  static List<BrokerSummary> summarize(
+      KafkaClusterClient kafka, ClusterAssignment cluster, Set<Integer> ids, Set<String> warnings) {
+    List<Integer> live = ids.stream().filter(cluster.liveBrokers()::containsKey).toList();
+    LogDirUsage usage = LogDirUsage.fetch(kafka, live, null, warnings::add);
+    if (usage.byBroker().containsValue(List.of())) {
+      warnings.add("Log directories and disk use need Describe permission on the cluster.");
+    }
+    Collection<Metadata.Response.Partition> partitions = cluster.partitions().values();
+    Map<Integer, Integer> replicas =
+        ClusterAssignment.countByBroker(partitions, Metadata.Response.Partition::replicaNodes);
+    Map<Integer, Integer> inSync =
+        ClusterAssignment.countByBroker(partitions, Metadata.Response.Partition::isrNodes);
+    Map<Integer, Integer> leaders =
+        ClusterAssignment.countByBroker(partitions, p -> List.of(p.leaderId()));
+    Map<Integer, Integer> preferred =
+        ClusterAssignment.countByBroker(partitions, p -> p.replicaNodes().subList(0, 1));
+    boolean controllerIsKnown = reportsRealController(kafka);
+
+    List<BrokerSummary> summaries = new ArrayList<>();
+    for (int id : ids) {
+      Metadata.Response.Broker broker = cluster.liveBrokers().get(id);
+      summaries.add(
+          new BrokerSummary(
+              id,
+              broker != null,
+              broker == null ? null : new HostPort(broker.host(), broker.port()).toString(),
+              broker == null ? null : broker.rack(),
+              controllerIsKnown && id == cluster.controllerId(),
+              replicas.getOrDefault(id, 0),
+              replicas.getOrDefault(id, 0) - (broker == null ? 0 : inSync.getOrDefault(id, 0)),
+              leaders.getOrDefault(id, 0),
+              preferred.getOrDefault(id, 0),
+              usage.byBroker().getOrDefault(id, List.of()).stream()
+                  .map(LogDirectory::of)
+                  .sorted(Comparator.comparing(LogDirectory::path))
+                  .toList()));
+    }
+    return summaries;
+  }
+
+  /**
+   * A KRaft broker names a random broker as the controller (KIP-590). It can be recognized by not
+   * supporting UpdateMetadata, which only a controller elected through ZooKeeper sends.
+   */
+  private static boolean reportsRealController(KafkaClusterClient kafka) {
+    return kafka
+        .sendToAnyBroker(
+            KafkaCall.of(new ApiVersions.Request("", "", null, -1), ApiVersions.Response.class)
+                .versions(0, 0))
+        .apiKeys()
+        .stream()
+        .anyMatch(api -> api.apiKey() == ApiKey.UPDATE_METADATA.id());
+  }
+}

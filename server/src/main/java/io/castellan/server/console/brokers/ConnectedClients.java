@@ -1,0 +1,68 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.ConsoleSession;
+import io.castellan.server.console.web.Description;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The open connections of a broker by client software (KIP-511).
+ *
+ * <p>The Kafka protocol has no request for these. A Castellan broker returns them from
+ * DescribeConfigs if the request names {@link #KEY}; Apache Kafka ignores the unknown key.
+ */
+public record ConnectedClients(
+    @Description("False for Apache Kafka, which reports its clients only through JMX")
+        boolean supported,
+    int connections,
+    ListPage<ClientSoftware> clients) {
+  private static final String KEY = "castellan.connected.clients";
+
+  /** Which broker, and which page of its clients, to describe. */
+  public record ClientSelection(int id, @Nullable Integer page, @Nullable Integer pageSize) {}
+
+  /** The connections of one client software to one listener. */
+  public record ClientSoftware(
+      String listener,
+      String name,
+      @Description("A version that starts with ~ is inferred from the client's first request")
+          String version,
+      int connections) {}
+
+  static ConnectedClients fetch(ConsoleSession session, ClientSelection input) {
+    if (!session.clusterPermissions().describe()) {
+      throw ConsoleException.forbidden(
+          "The list of connected clients needs Describe permission on the cluster.");
+    }
+    DescribeConfigs.Response.Result result =
+        session
+            .kafka()
+            .send(input.id(), ConfigRequests.describeBroker(input.id(), List.of(KEY)))
+            .results()
+            .get(0);
+    KafkaErrors.check(
+        result.errorCode(), result.errorMessage(), "list the clients of broker " + input.id());
+    String table = result.configs().isEmpty() ? null : result.configs().get(0).value();
+    List<ClientSoftware> clients =
+        Objects.requireNonNullElse(table, "")
+            .lines()
+            .map(line -> line.split(",", -1))
+            .map(row -> new ClientSoftware(row[0], row[1], row[2], Integer.parseInt(row[3])))
+            .sorted(
+                Comparator.comparingInt(ClientSoftware::connections)
+                    .reversed()
+                    .thenComparing(ClientSoftware::name)
+                    .thenComparing(ClientSoftware::version))
+            .toList();
+    return new ConnectedClients(
+        table != null,
+        clients.stream().mapToInt(ClientSoftware::connections).sum(),
+        ListPage.of(clients, input.page(), input.pageSize()));
+  }
+}

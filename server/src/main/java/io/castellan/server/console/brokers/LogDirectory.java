@@ -1,0 +1,36 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.server.console.web.Description;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** One log directory of a broker. */
+public record LogDirectory(
+    String path,
+    boolean offline,
+    int replicas,
+    @Description("The size of the replicas in this directory") long sizeBytes,
+    @Description("The size of the volume; null before Kafka 3.3") @Nullable Long totalBytes,
+    @Description("The free space of the volume; null before Kafka 3.3") @Nullable Long freeBytes) {
+
+  static LogDirectory of(DescribeLogDirs.Response.Result directory) {
+    List<DescribeLogDirs.Response.Partition> replicas =
+        directory.topics().stream().flatMap(topic -> topic.partitions().stream()).toList();
+    return new LogDirectory(
+        directory.logDir(),
+        directory.errorCode() != ErrorCode.NONE.code(),
+        replicas.size(),
+        replicas.stream().mapToLong(DescribeLogDirs.Response.Partition::partitionSize).sum(),
+        directory.totalBytes() < 0 ? null : directory.totalBytes(),
+        directory.usableBytes() < 0 ? null : directory.usableBytes());
+  }
+
+  /** Returns how full the directory's volume is, or null if that is unknown. */
+  public @Nullable Integer usedPercent() {
+    return totalBytes == null || freeBytes == null || totalBytes == 0
+        ? null
+        : (int) Math.round(100.0 * (totalBytes - freeBytes) / totalBytes);
+  }
+}

@@ -1,0 +1,93 @@
+package io.castellan.server.console.brokers;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/**
+ * Evens out the brokers' numbers of preferred leaders by reordering replica lists, which copies no
+ * data.
+ *
+ * <p>An overloaded broker may share no partition with an underloaded one. Leadership is therefore
+ * passed along a path of brokers, found by a breadth-first search, which changes the load only at
+ * the two ends of the path.
+ */
+final class PreferredLeaderBalancer {
+  /** The planned leadership of a broker. */
+  private static final class Leader {
+    int load;
+
+    /** The replica lists that start with this broker and may be reordered. */
+    final List<List<Integer>> reorderable = new ArrayList<>();
+  }
+
+  /** One step of a path: the partition at this index of {@code from.reorderable} changes leader. */
+  private record Transfer(Leader from, int index, int toBrokerId) {}
+
+  private final Map<Integer, Leader> leaders = new TreeMap<>();
+
+  PreferredLeaderBalancer(Collection<Integer> brokerIds) {
+    brokerIds.forEach(id -> leaders.put(id, new Leader()));
+  }
+
+  /** Adds a partition's replica list, which {@link #balance} changes in place if it may. */
+  void add(List<Integer> replicas, boolean mayReorder) {
+    Leader leader = leader(replicas.get(0));
+    leader.load++;
+    if (mayReorder) {
+      leader.reorderable.add(replicas);
+    }
+  }
+
+  void balance() {
+    List<Leader> candidates = new ArrayList<>(leaders.values());
+    while (!candidates.isEmpty()) {
+      Leader busiest = Collections.max(candidates, Comparator.comparingInt(leader -> leader.load));
+      if (!transferOneLeadership(busiest)) {
+        candidates.remove(busiest);
+      }
+    }
+  }
+
+  private boolean transferOneLeadership(Leader source) {
+    int lowestLoad = leaders.values().stream().mapToInt(leader -> leader.load).min().orElseThrow();
+    Map<Leader, Transfer> reachedBy = new HashMap<>();
+    Deque<Leader> queue = new ArrayDeque<>(List.of(source));
+    Leader target = source;
+    while (!queue.isEmpty() && target.load > lowestLoad) {
+      Leader from = queue.remove();
+      for (int i = 0; i < from.reorderable.size() && target.load > lowestLoad; i++) {
+        for (int replica : from.reorderable.get(i)) {
+          Leader next = leader(replica);
+          if (next != source && !reachedBy.containsKey(next)) {
+            reachedBy.put(next, new Transfer(from, i, replica));
+            queue.add(next);
+            target = next.load < target.load ? next : target;
+          }
+        }
+      }
+    }
+    if (source.load - target.load < 2) {
+      return false;
+    }
+    for (Transfer step = reachedBy.get(target); step != null; step = reachedBy.get(step.from())) {
+      List<Integer> replicas = step.from().reorderable.remove(step.index());
+      step.from().load--;
+      Collections.swap(replicas, 0, replicas.indexOf(step.toBrokerId()));
+      add(replicas, true);
+    }
+    return true;
+  }
+
+  private Leader leader(int brokerId) {
+    return Objects.requireNonNull(leaders.get(brokerId));
+  }
+}

@@ -1,0 +1,173 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.LogDirUsage;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.ConsoleSession;
+import io.castellan.server.console.web.Description;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A proposed reassignment, with one page of its moves.
+ *
+ * @param warnings what could not be fetched, and why
+ */
+public record ReassignmentPlan(
+    @Description("Identifies these moves; pass it to execute them") String planId,
+    int replicasToCopy,
+    @Description("Null if the size of a partition is unknown") @Nullable Long bytesToCopy,
+    @Description("Partitions that the plan leaves out because they have no leader to copy from")
+        int leaderlessPartitions,
+    List<BrokerChange> brokers,
+    ListPage<PlannedMove> moves,
+    List<String> warnings) {
+
+  /** What to plan, and which page of the moves to return. */
+  public record PlanGoal(
+      @Description("The brokers to drain; none to balance the cluster") List<Integer> drain,
+      @Nullable Integer page,
+      @Nullable Integer pageSize) {}
+
+  /** The load of a broker before and after the reassignment. */
+  public record BrokerChange(
+      int id,
+      @Nullable String rack,
+      int replicasBefore,
+      int replicasAfter,
+      int preferredLeadersBefore,
+      int preferredLeadersAfter) {}
+
+  /** The change of one partition. The first replica of a list is the preferred leader. */
+  public record PlannedMove(
+      String topic,
+      int partition,
+      List<Integer> from,
+      List<Integer> to,
+      @Description("Empty if only the order of the replicas changes") List<Integer> adding,
+      @Nullable Long bytesToCopy) {}
+
+  static ReassignmentPlan fetch(ConsoleSession session, PlanGoal input) {
+    KafkaClusterClient kafka = session.kafka();
+    ClusterAssignment cluster = fetchStableAssignment(kafka);
+    List<Move> moves = propose(cluster, input.drain());
+    Set<String> warnings = new LinkedHashSet<>();
+    Map<PartitionId, Long> sizes =
+        LogDirUsage.fetch(kafka, cluster.liveBrokers().keySet(), null, warnings::add)
+            .partitionSizes();
+    List<PlannedMove> planned =
+        moves.stream().map(move -> describe(move, sizes.get(move.partition()))).toList();
+    List<Long> knownBytes =
+        planned.stream().map(PlannedMove::bytesToCopy).filter(Objects::nonNull).toList();
+    return new ReassignmentPlan(
+        idOf(moves),
+        planned.stream().mapToInt(move -> move.adding().size()).sum(),
+        knownBytes.size() < planned.size() ? null : knownBytes.stream().reduce(0L, Long::sum),
+        (int) cluster.partitions().values().stream().filter(p -> p.leaderId() < 0).count(),
+        brokerChanges(cluster, moves),
+        ListPage.of(planned, input.page(), input.pageSize()),
+        List.copyOf(warnings));
+  }
+
+  /** Fails during a reassignment, when the metadata lists both the old and the new replicas. */
+  static ClusterAssignment fetchStableAssignment(KafkaClusterClient kafka) {
+    if (!ReassignmentProgress.fetchMoves(kafka).isEmpty()) {
+      throw ConsoleException.conflict(
+          "A reassignment is in progress. Wait until it completes, or cancel it.");
+    }
+    return ClusterAssignment.fetch(kafka);
+  }
+
+  static List<Move> propose(ClusterAssignment cluster, List<Integer> drain) {
+    Set<Integer> drained = Set.copyOf(drain);
+    drained.forEach(cluster::requireKnown);
+    List<ReassignmentPlanner.Broker> targets = new ArrayList<>();
+    for (int id : cluster.brokerIds()) {
+      Metadata.Response.Broker broker = cluster.liveBrokers().get(id);
+      if (drained.contains(id)) {
+        continue;
+      }
+      if (broker == null) {
+        throw ConsoleException.conflict(
+            "Broker %d is down, so a reassignment that keeps its replicas could not complete."
+                    .formatted(id)
+                + " Start it, or select it to be drained.");
+      }
+      targets.add(new ReassignmentPlanner.Broker(id, broker.rack()));
+    }
+    Map<PartitionId, List<Integer>> assignment = cluster.replicas();
+    cluster
+        .partitions()
+        .forEach(
+            (id, partition) -> {
+              if (partition.leaderId() < 0) {
+                assignment.remove(id);
+              }
+            });
+    return drained.isEmpty()
+        ? ReassignmentPlanner.balance(targets, assignment)
+        : ReassignmentPlanner.drain(targets, assignment);
+  }
+
+  /** Returns a digest of the moves, which covers the current and the planned replicas. */
+  static String idOf(List<Move> moves) {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      moves.forEach(move -> digest.update(move.toString().getBytes(StandardCharsets.UTF_8)));
+      return HexFormat.of().formatHex(digest.digest(), 0, 16);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static PlannedMove describe(Move move, @Nullable Long sizeBytes) {
+    List<Integer> adding = move.adding();
+    Long bytes = adding.isEmpty() ? Long.valueOf(0) : sizeBytes;
+    return new PlannedMove(
+        move.partition().topic(),
+        move.partition().partition(),
+        move.from(),
+        move.to(),
+        adding,
+        bytes == null ? null : bytes * adding.size());
+  }
+
+  private static List<BrokerChange> brokerChanges(ClusterAssignment cluster, List<Move> moves) {
+    Map<PartitionId, List<Integer>> before = cluster.replicas();
+    Map<PartitionId, List<Integer>> after = new HashMap<>(before);
+    moves.forEach(move -> after.put(move.partition(), move.to()));
+    Map<Integer, Integer> replicasBefore = ClusterAssignment.countByBroker(before.values(), r -> r);
+    Map<Integer, Integer> replicasAfter = ClusterAssignment.countByBroker(after.values(), r -> r);
+    Map<Integer, Integer> leadersBefore =
+        ClusterAssignment.countByBroker(before.values(), r -> r.subList(0, 1));
+    Map<Integer, Integer> leadersAfter =
+        ClusterAssignment.countByBroker(after.values(), r -> r.subList(0, 1));
+    List<BrokerChange> changes = new ArrayList<>();
+    for (int id : cluster.brokerIds()) {
+      Metadata.Response.Broker broker = cluster.liveBrokers().get(id);
+      changes.add(
+          new BrokerChange(
+              id,
+              broker == null ? null : broker.rack(),
+              replicasBefore.getOrDefault(id, 0),
+              replicasAfter.getOrDefault(id, 0),
+              leadersBefore.getOrDefault(id, 0),
+              leadersAfter.getOrDefault(id, 0)));
+    }
+    return changes;
+  }
+}

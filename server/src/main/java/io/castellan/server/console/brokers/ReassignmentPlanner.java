@@ -1,0 +1,254 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.DisplayFormat;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes partition reassignments. The result depends only on the arguments, so a plan that was
+ * shown to a user can be computed again when the user executes it.
+ *
+ * <p>The planner balances the numbers of replicas and of preferred leaders, and ignores sizes. It
+ * keeps each partition's replication factor and spreads its replicas over as many racks as
+ * possible. A broker without a rack counts as a rack of its own.
+ */
+final class ReassignmentPlanner {
+  /** A broker that may receive replicas. */
+  record Broker(int id, @Nullable String rack) {}
+
+  /** A change of a partition's replicas. The first replica of a list is the preferred leader. */
+  record Move(PartitionId partition, List<Integer> from, List<Integer> to) {
+    /** Returns the brokers that have to copy the partition. */
+    List<Integer> adding() {
+      return to.stream().filter(broker -> !from.contains(broker)).toList();
+    }
+  }
+
+  /** The planned state of a broker. */
+  private static final class BrokerState {
+    final int id;
+    final int index;
+    final String rack;
+    final List<PartitionState> replicas = new ArrayList<>();
+
+    /** The brokers to which no replica could be moved in the current pass. */
+    final Set<BrokerState> blockedTargets = new HashSet<>();
+
+    BrokerState(Broker broker, int index) {
+      this.id = broker.id();
+      this.index = index;
+      this.rack = broker.rack() == null ? "broker " + id : "rack " + broker.rack();
+    }
+
+    int load() {
+      return replicas.size();
+    }
+  }
+
+  /** The planned state of a partition. */
+  private static final class PartitionState {
+    final PartitionId id;
+    final List<Integer> original;
+    final List<Integer> replicas;
+
+    /** The topic's number of replicas by broker index, shared by the topic's partitions. */
+    final int[] topicLoad;
+
+    PartitionState(PartitionId id, List<Integer> original, int[] topicLoad) {
+      this.id = id;
+      this.original = original;
+      this.replicas = new ArrayList<>(original);
+      this.topicLoad = topicLoad;
+    }
+
+    boolean isChanged() {
+      return !replicas.equals(original);
+    }
+  }
+
+  private final Map<Integer, BrokerState> brokers = new TreeMap<>();
+  private final List<PartitionState> partitions = new ArrayList<>();
+
+  private ReassignmentPlanner(List<Broker> targets, Map<PartitionId, List<Integer>> assignment) {
+    targets.forEach(broker -> brokers.put(broker.id(), new BrokerState(broker, brokers.size())));
+    Map<String, int[]> topicLoads = new HashMap<>();
+    new TreeMap<>(assignment)
+        .forEach(
+            (id, replicas) -> {
+              int[] topicLoad =
+                  topicLoads.computeIfAbsent(id.topic(), topic -> new int[brokers.size()]);
+              PartitionState partition = new PartitionState(id, replicas, topicLoad);
+              partitions.add(partition);
+              for (BrokerState broker : brokersOf(partition)) {
+                broker.replicas.add(partition);
+                topicLoad[broker.index]++;
+              }
+            });
+  }
+
+  /** Returns the moves that spread replicas and preferred leaders evenly over the brokers. */
+  static List<Move> balance(List<Broker> brokers, Map<PartitionId, List<Integer>> assignment) {
+    ReassignmentPlanner planner = new ReassignmentPlanner(brokers, assignment);
+    planner.partitions.forEach(planner::replaceDrainedReplicas);
+    planner.partitions.forEach(planner::spreadOverRacks);
+    planner.balanceReplicas();
+    return planner.balanceLeaders(partition -> true);
+  }
+
+  /**
+   * Returns the moves that leave replicas only on the remaining brokers. No other replica moves.
+   *
+   * @throws ConsoleException if a partition has more replicas than there are remaining brokers
+   */
+  static List<Move> drain(List<Broker> remaining, Map<PartitionId, List<Integer>> assignment) {
+    ReassignmentPlanner planner = new ReassignmentPlanner(remaining, assignment);
+    planner.partitions.forEach(planner::replaceDrainedReplicas);
+    return planner.balanceLeaders(PartitionState::isChanged);
+  }
+
+  private void replaceDrainedReplicas(PartitionState partition) {
+    for (int replica : partition.original) {
+      if (!brokers.containsKey(replica)) {
+        BrokerState target = bestNewBroker(partition);
+        if (target == null) {
+          throw ConsoleException.conflict(
+              "Topic %s has replication factor %d, but only %s would remain. Add a broker first."
+                  .formatted(
+                      partition.id.topic(),
+                      partition.original.size(),
+                      DisplayFormat.count(brokers.size(), "broker")));
+        }
+        move(partition, replica, target);
+      }
+    }
+  }
+
+  /** Moves replicas that share a rack to racks that have none. */
+  private void spreadOverRacks(PartitionState partition) {
+    while (true) {
+      BrokerState source =
+          brokersOf(partition).stream()
+              .filter(broker -> replicasInRack(partition, broker.rack) > 1)
+              .max(Comparator.comparingInt(BrokerState::load))
+              .orElse(null);
+      BrokerState target = source == null ? null : bestNewBroker(partition);
+      if (source == null || target == null || replicasInRack(partition, target.rack) > 0) {
+        return;
+      }
+      move(partition, source.id, target);
+    }
+  }
+
+  /** Returns the least loaded broker of the racks that have the fewest of these replicas. */
+  private @Nullable BrokerState bestNewBroker(PartitionState partition) {
+    return brokers.values().stream()
+        .filter(broker -> !partition.replicas.contains(broker.id))
+        .min(
+            Comparator.<BrokerState>comparingInt(broker -> replicasInRack(partition, broker.rack))
+                .thenComparingInt(BrokerState::load)
+                .thenComparingInt(broker -> partition.topicLoad[broker.index]))
+        .orElse(null);
+  }
+
+  /** Terminates because each move lowers the sum of the squares of the brokers' loads. */
+  private void balanceReplicas() {
+    boolean moved;
+    do {
+      brokers.values().forEach(broker -> broker.blockedTargets.clear());
+      moved = false;
+      while (moveOneReplica()) {
+        moved = true;
+      }
+    } while (moved);
+  }
+
+  private boolean moveOneReplica() {
+    List<BrokerState> byLoad = new ArrayList<>(brokers.values());
+    byLoad.sort(Comparator.comparingInt(BrokerState::load));
+    for (int i = byLoad.size() - 1; i > 0; i--) {
+      BrokerState source = byLoad.get(i);
+      for (BrokerState target : byLoad) {
+        if (source.load() - target.load() < 2) {
+          break;
+        }
+        PartitionState partition =
+            source.blockedTargets.contains(target) ? null : bestToMove(source, target);
+        if (partition != null) {
+          move(partition, source.id, target);
+          return true;
+        }
+        source.blockedTargets.add(target);
+      }
+    }
+    return false;
+  }
+
+  /** Returns a movable partition of the topic that is most unevenly spread over the two brokers. */
+  private @Nullable PartitionState bestToMove(BrokerState source, BrokerState target) {
+    PartitionState best = null;
+    int bestSkew = Integer.MIN_VALUE;
+    for (PartitionState partition : source.replicas) {
+      int skew = partition.topicLoad[source.index] - partition.topicLoad[target.index];
+      if (skew > bestSkew && canMove(partition, source, target)) {
+        best = partition;
+        bestSkew = skew;
+      }
+    }
+    return best;
+  }
+
+  private boolean canMove(PartitionState partition, BrokerState source, BrokerState target) {
+    return !partition.replicas.contains(target.id)
+        && (source.rack.equals(target.rack)
+            || replicasInRack(partition, target.rack) < replicasInRack(partition, source.rack));
+  }
+
+  private void move(PartitionState partition, int sourceId, BrokerState target) {
+    partition.replicas.set(partition.replicas.indexOf(sourceId), target.id);
+    target.replicas.add(partition);
+    partition.topicLoad[target.index]++;
+    BrokerState source = brokers.get(sourceId);
+    if (source != null) {
+      source.replicas.remove(partition);
+      partition.topicLoad[source.index]--;
+    }
+  }
+
+  private int replicasInRack(PartitionState partition, String rack) {
+    int count = 0;
+    for (Integer replica : partition.replicas) {
+      BrokerState broker = brokers.get(replica);
+      if (broker != null && broker.rack.equals(rack)) {
+        count++;
+      }
+    }
+    return count;
+  }
+
+  /** Returns the brokers of a partition, without those that are being drained. */
+  private List<BrokerState> brokersOf(PartitionState partition) {
+    return partition.replicas.stream().map(brokers::get).filter(Objects::nonNull).toList();
+  }
+
+  /** Reorders the replicas of the given partitions, and returns the finished plan. */
+  private List<Move> balanceLeaders(Predicate<PartitionState> mayReorder) {
+    PreferredLeaderBalancer leaders = new PreferredLeaderBalancer(brokers.keySet());
+    partitions.forEach(partition -> leaders.add(partition.replicas, mayReorder.test(partition)));
+    leaders.balance();
+    return partitions.stream()
+        .filter(PartitionState::isChanged)
+        .map(changed -> new Move(changed.id, changed.original, List.copyOf(changed.replicas)))
+        .toList();
+  }
+}

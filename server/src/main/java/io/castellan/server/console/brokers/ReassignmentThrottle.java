@@ -1,0 +1,196 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
+import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.console.client.ChangePropagation;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.Description;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replication throttle of a cluster (KIP-73): a rate on brokers, and lists of throttled
+ * replicas on topics. It is set as kafka-reassign-partitions.sh sets it, so either can remove what
+ * the other has set.
+ */
+public record ReassignmentThrottle(
+    List<BrokerRate> brokers,
+    @Description("The topics that list throttled replicas") List<String> topics) {
+  private static final List<String> RATE_KEYS =
+      List.of("leader.replication.throttled.rate", "follower.replication.throttled.rate");
+  private static final List<String> REPLICA_KEYS =
+      List.of("leader.replication.throttled.replicas", "follower.replication.throttled.replicas");
+  private static final List<String> UNSET = List.of("", "");
+  private static final byte DYNAMIC_BROKER_SOURCE = 2;
+  private static final int TOPICS_PER_REQUEST = 1_000;
+
+  /** The throttle of one broker. */
+  public record BrokerRate(
+      int broker,
+      @Description("The lower of the leader and follower rates; null if the broker hides them")
+          @Nullable Long bytesPerSecond) {}
+
+  /** Returns whether any part of a throttle is set. */
+  public boolean exists() {
+    return !brokers.isEmpty() || !topics.isEmpty();
+  }
+
+  /** Returns the throttle of the live brokers and topics whose config the user may describe. */
+  static ReassignmentThrottle fetch(
+      KafkaClusterClient kafka, ClusterAssignment cluster, Consumer<String> onFailure) {
+    List<String> names =
+        cluster.partitions().keySet().stream().map(PartitionId::topic).distinct().toList();
+    List<String> throttled = new ArrayList<>();
+    for (List<String> batch : batches(names)) {
+      for (DescribeConfigs.Response.Result topic :
+          kafka
+              .sendToAnyBroker(ConfigRequests.describe(ConfigRequests.TOPIC, batch, REPLICA_KEYS))
+              .results()) {
+        if (topic.configs().stream().anyMatch(c -> c.value() != null && !c.value().isEmpty())) {
+          throttled.add(topic.resourceName());
+        }
+      }
+    }
+    return new ReassignmentThrottle(
+        fetchRates(kafka, cluster.liveBrokers().keySet(), onFailure), throttled);
+  }
+
+  static List<BrokerRate> fetchRates(
+      KafkaClusterClient kafka, Set<Integer> brokerIds, Consumer<String> onFailure) {
+    Map<Integer, KafkaCall<?, DescribeConfigs.Response>> calls = new TreeMap<>();
+    brokerIds.forEach(id -> calls.put(id, ConfigRequests.describeBroker(id, RATE_KEYS)));
+    List<BrokerRate> rates = new ArrayList<>();
+    kafka
+        .sendToEach(calls, onFailure)
+        .forEach(
+            (id, response) -> {
+              DescribeConfigs.Response.Result result = response.results().get(0);
+              if (result.errorCode() != ErrorCode.NONE.code()) {
+                onFailure.accept(
+                    KafkaErrors.describe(
+                        result.errorCode(), result.errorMessage(), "read replication throttles"));
+              }
+              List<DescribeConfigs.Response.ResourceResult> set =
+                  result.configs().stream()
+                      .filter(config -> config.configSource() == DYNAMIC_BROKER_SOURCE)
+                      .toList();
+              if (!set.isEmpty()) {
+                rates.add(new BrokerRate(id, lowestRate(set)));
+              }
+            });
+    return rates;
+  }
+
+  private static @Nullable Long lowestRate(List<DescribeConfigs.Response.ResourceResult> configs) {
+    return configs.stream()
+        .map(config -> String.valueOf(config.value()).strip())
+        .filter(value -> value.matches("\\d{1,18}"))
+        .map(Long::valueOf)
+        .min(Long::compare)
+        .orElse(null);
+  }
+
+  /**
+   * Throttles the moves that copy data: their current replicas as leaders, and their new replicas
+   * as followers. A broker that is down cannot change its config, and is skipped.
+   */
+  static void apply(
+      KafkaClusterClient kafka, List<Move> moves, Set<Integer> liveBrokers, long bytesPerSecond) {
+    Map<String, List<Move>> byTopic = new TreeMap<>();
+    Set<Integer> involved = new TreeSet<>();
+    for (Move move : moves) {
+      if (!move.adding().isEmpty()) {
+        byTopic.computeIfAbsent(move.partition().topic(), topic -> new ArrayList<>()).add(move);
+        involved.addAll(move.from());
+        involved.addAll(move.to());
+      }
+    }
+    involved.retainAll(liveBrokers);
+    Map<String, List<String>> lists = new TreeMap<>();
+    byTopic.forEach(
+        (topic, ofTopic) ->
+            lists.put(
+                topic, List.of(replicaList(ofTopic, Move::from), replicaList(ofTopic, Move::adding))));
+    alterTopics(kafka, lists);
+    String rate = Long.toString(bytesPerSecond);
+    involved.forEach(id -> alterBroker(kafka, id, List.of(rate, rate)));
+    // A broker that has not yet seen its rate would start to copy at full speed.
+    ChangePropagation.await(
+        () ->
+            fetchRates(kafka, involved, failure -> {}).stream()
+                    .filter(r -> r.bytesPerSecond() == null || r.bytesPerSecond() == bytesPerSecond)
+                    .count()
+                == involved.size());
+  }
+
+  private static String replicaList(List<Move> moves, Function<Move, List<Integer>> brokerIds) {
+    return moves.stream()
+        .flatMap(
+            move -> brokerIds.apply(move).stream().map(id -> move.partition().partition() + ":" + id))
+        .sorted()
+        .collect(Collectors.joining(","));
+  }
+
+  /** Removes the throttle from all live brokers and all topics. */
+  static void remove(KafkaClusterClient kafka) {
+    ClusterAssignment cluster = ClusterAssignment.fetch(kafka);
+    ReassignmentThrottle throttle =
+        fetch(
+            kafka,
+            cluster,
+            failure -> {
+              throw ConsoleException.conflict("The throttle was not removed. " + failure);
+            });
+    throttle.brokers().forEach(rate -> alterBroker(kafka, rate.broker(), UNSET));
+    alterTopics(
+        kafka, throttle.topics().stream().collect(Collectors.toMap(name -> name, name -> UNSET)));
+    ChangePropagation.await(() -> !fetch(kafka, cluster, failure -> {}).exists());
+  }
+
+  private static void alterBroker(KafkaClusterClient kafka, int id, List<String> rates) {
+    Map<String, List<String>> values = Map.of(Integer.toString(id), rates);
+    check(kafka.send(id, ConfigRequests.alter(ConfigRequests.BROKER, RATE_KEYS, values)), "broker");
+  }
+
+  private static void alterTopics(KafkaClusterClient kafka, Map<String, List<String>> lists) {
+    for (List<String> batch : batches(List.copyOf(lists.keySet()))) {
+      Map<String, List<String>> values = new TreeMap<>(lists);
+      values.keySet().retainAll(Set.copyOf(batch));
+      check(
+          kafka.sendToAnyBroker(ConfigRequests.alter(ConfigRequests.TOPIC, REPLICA_KEYS, values)),
+          "topic");
+    }
+  }
+
+  private static void check(IncrementalAlterConfigs.Response response, String resourceType) {
+    for (IncrementalAlterConfigs.Response.AlterConfigsResourceResponse result :
+        response.responses()) {
+      KafkaErrors.check(
+          result.errorCode(),
+          result.errorMessage(),
+          "change the throttle of " + resourceType + " " + result.resourceName());
+    }
+  }
+
+  private static List<List<String>> batches(List<String> topics) {
+    List<List<String>> batches = new ArrayList<>();
+    for (int from = 0; from < topics.size(); from += TOPICS_PER_REQUEST) {
+      batches.add(topics.subList(from, Math.min(topics.size(), from + TOPICS_PER_REQUEST)));
+    }
+    return batches;
+  }
+}

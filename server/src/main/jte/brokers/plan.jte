@@ -1,0 +1,77 @@
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import io.castellan.server.console.brokers.ReassignmentPlan
+@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param ReassignmentPlan.PlanGoal input
+@param ReassignmentPlan model
+!{String title = input.drain().isEmpty() ? "Plan to balance the cluster" : "Plan to drain broker " + list(input.drain());}
+@template.layout(page = page, title = title, content = @`
+  <header class="page-header"><div><a class="breadcrumb" href="/brokers/reassignments">Reassignment</a><h1>${title}</h1></div></header>
+  @template.components.warnings(model.warnings())
+  @if(model.leaderlessPartitions() > 0)
+    <div class="alert warning" role="status">The plan leaves out ${count(model.leaderlessPartitions(), "partition")} without a leader to copy from. Start a broker that has an in-sync replica first.</div>
+  @endif
+  @if(model.moves().total() == 0)
+    <section class="card empty">
+      <h2>Nothing to move</h2>
+      <p>${input.drain().isEmpty() ? "Replicas and preferred leaders are as even as the racks and replication factors allow." : "No replica that can be moved is on the selected brokers."}</p>
+    </section>
+  @else
+    <dl class="stats">
+      @template.components.stat(label = "Partitions to change", value = number(model.moves().total()))
+      @template.components.stat(label = "Replicas to copy", value = number(model.replicasToCopy()))
+      @template.components.stat(label = "Data to copy", value = bytes(model.bytesToCopy()))
+    </dl>
+    @if(!page.isReadOnly())
+      <section class="card padded">
+        @template.components.actionForm(page = page, action = "/brokers/reassignments", cssClass = "form inline", content = @`
+          <input type="hidden" name="planId" value="${model.planId()}">
+          @for(int id : input.drain())<input type="hidden" name="drain" value="${id}">@endfor
+          <label>Throttle for each broker, in MiB/s <input name="throttleMibPerSecond" type="number" min="0.001" step="any" value="50" placeholder="No throttle"></label>
+          <button class="primary">Execute this plan</button>
+        `)
+        <p class="muted">The throttle must exceed the rate at which producers write to these partitions, or the new replicas never catch up.</p>
+      </section>
+    @endif
+  @endif
+  <section class="card">
+    <div class="table-scroll" tabindex="0">
+      <table>
+        <thead><tr><th scope="col">Broker</th><th scope="col">Rack</th><th scope="col" class="numeric">Replicas, now → planned</th><th scope="col" class="numeric">Preferred leaders, now → planned</th></tr></thead>
+        <tbody>
+        @for(var broker : model.brokers())
+          <tr>
+            <th scope="row"><a href="${Urls.path("brokers", broker.id())}">Broker ${broker.id()}</a></th>
+            <td>${broker.rack() == null ? "–" : broker.rack()}</td>
+            <td class="numeric">${number(broker.replicasBefore())} → <strong>${number(broker.replicasAfter())}</strong></td>
+            <td class="numeric">${number(broker.preferredLeadersBefore())} → <strong>${number(broker.preferredLeadersAfter())}</strong></td>
+          </tr>
+        @endfor
+        </tbody>
+      </table>
+    </div>
+  </section>
+  @if(model.moves().total() > 0)
+    <section class="card">
+      <div class="table-scroll" tabindex="0">
+        <table>
+          <thead><tr><th scope="col">Topic</th><th scope="col" class="numeric">Partition</th><th scope="col">Current replicas</th><th scope="col">Planned replicas</th><th scope="col" class="numeric">To copy</th></tr></thead>
+          <tbody>
+          @for(var move : model.moves().items())
+            <tr>
+              <th scope="row" class="wrap"><a href="${Urls.path("topics", move.topic())}">${move.topic()}</a></th>
+              <td class="numeric">${move.partition()}</td>
+              <td>${list(move.from())}</td>
+              <td>${list(move.to())}</td>
+              <td class="numeric">@if(move.adding().isEmpty())<span class="muted">Order only</span>@else${bytes(move.bytesToCopy())}@endif</td>
+            </tr>
+          @endfor
+          </tbody>
+        </table>
+      </div>
+      @template.components.pager(page = page, list = model.moves())
+    </section>
+  @endif
+  <p class="muted">The plan covers the topics that you may describe. It balances the number of replicas, not their size. The first replica of a partition is its preferred leader.</p>
+`)

@@ -1,0 +1,11 @@
+@import io.castellan.server.console.brokers.BrokerList
+@import io.castellan.server.console.brokers.LogDirectory
+@param BrokerList.BrokerSummary broker
+@if(!broker.live())
+  <span class="badge error">Down</span>
+@elseif(broker.logDirs().stream().anyMatch(LogDirectory::offline))
+  <span class="badge error">Log directory offline</span>
+@else
+  <span class="badge ok">Running</span>
+@endif
+@if(broker.controller())<span class="badge accent">Controller</span>@endif
