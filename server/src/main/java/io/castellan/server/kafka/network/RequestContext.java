@@ -28,6 +28,7 @@ public final class RequestContext {
   private final KafkaConnectionAuthenticator authenticator;
   private final Authorizer authorizer;
   private final ClientQuotaManager quotas;
+  private final SocketServerMetrics socketMetrics;
   private final EventLoop eventLoop;
   private final ConnectionCloseHooks closeHooks;
   private final LaneTaskBatcher taskBatcher;
@@ -69,6 +70,7 @@ public final class RequestContext {
     this.authenticator = authenticator;
     this.authorizer = listenerContext.authorizer();
     this.quotas = listenerContext.quotas();
+    this.socketMetrics = listenerContext.metrics();
     this.eventLoop = eventLoop;
     this.closeHooks = closeHooks;
     this.taskBatcher = taskBatcher;
@@ -270,6 +272,11 @@ public final class RequestContext {
 
   public ClientQuotaManager quotas() {
     return quotas;
+  }
+
+  /** Returns the connection metrics of all listeners. */
+  public SocketServerMetrics socketMetrics() {
+    return socketMetrics;
   }
 
   /** Exempts this request from throttling because it comes from another broker. */

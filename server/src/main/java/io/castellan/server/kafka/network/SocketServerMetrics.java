@@ -5,7 +5,9 @@ import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -52,6 +54,10 @@ public final class SocketServerMetrics {
   /** The processor and client software that a connection is counted under. */
   record CountKey(Processor processor, ClientSoftwareNameAndVersion software) {}
 
+  /** The number of open connections of one client software to one listener. */
+  public record SoftwareCount(
+      String listener, ClientSoftwareNameAndVersion software, int connections) {}
+
   private record ProcessorKey(String listener, Executor eventLoop) {}
 
   private final Map<ProcessorKey, Processor> processors = new ConcurrentHashMap<>();
@@ -85,6 +91,20 @@ public final class SocketServerMetrics {
    */
   void decrement(CountKey key) {
     connections.computeIfPresent(key, (k, count) -> count == 1 ? null : count - 1);
+  }
+
+  /** Returns the open connections by listener and client software, the largest count first. */
+  public List<SoftwareCount> softwareCounts() {
+    Map<Map.Entry<String, ClientSoftwareNameAndVersion>, Integer> sums = new HashMap<>();
+    connections.forEach(
+        (key, count) ->
+            sums.merge(Map.entry(key.processor.listener, key.software), count, Integer::sum));
+    return sums.entrySet().stream()
+        .map(
+            sum ->
+                new SoftwareCount(sum.getKey().getKey(), sum.getKey().getValue(), sum.getValue()))
+        .sorted(Comparator.comparingInt(SoftwareCount::connections).reversed())
+        .toList();
   }
 
   /** Declares the {@code socket-server-metrics}. */

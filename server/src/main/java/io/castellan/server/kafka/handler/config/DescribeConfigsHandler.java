@@ -121,6 +121,13 @@ public final class DescribeConfigsHandler
             resource.resourceType(),
             resource.resourceName());
         CacheKey cacheKey = cacheKey(resource);
+        if (ConnectedClientsReport.isRequested(resource)) {
+          return toResult(
+              resource,
+              List.of(ConnectedClientsReport.describe(context)),
+              request,
+              context.version());
+        }
         List<ConfigDescription> descriptions = cache.get(cacheKey);
         if (descriptions == null) {
           descriptions = descriptions(cacheKey, layers);

@@ -1,0 +1,72 @@
+package io.castellan.server.kafka.handler.config;
+
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.server.config.dynamic.ConfigDescription;
+import io.castellan.server.config.dynamic.ConfigSource;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.network.SocketServerMetrics;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import java.util.List;
+
+/**
+ * Reports a broker's connections by client software (KIP-511) through DescribeConfigs, so that the
+ * web console of any node can show them with its user's credentials. The Kafka protocol has no
+ * request for this.
+ *
+ * <p>The report is the value of a read-only key that is returned only to a request for exactly that
+ * key. Tools that list a broker's config therefore never see it.
+ */
+final class ConnectedClientsReport {
+  private static final String KEY = "castellan.connected.clients";
+
+  /** Keeps the value within the 32,767 bytes of a string in the non-flexible versions. */
+  private static final int MAX_LENGTH = 30_000;
+
+  private ConnectedClientsReport() {}
+
+  static boolean isRequested(DescribeConfigs.Request.Resource resource) {
+    return resource.resourceType() == ConfigResourceTypes.BROKER
+        && !resource.resourceName().isEmpty()
+        && List.of(KEY).equals(resource.configurationKeys());
+  }
+
+  /**
+   * Returns the report, which has one {@code listener,name,version,connections} line for each
+   * client software. If it is too long, the least used software is summed up in a last line.
+   *
+   * @throws InvalidAdminRequestException if the client may not describe the cluster
+   */
+  static ConfigDescription describe(RequestContext context) throws InvalidAdminRequestException {
+    ConfigResourceAuthorizer.check(
+        context, KafkaAclOperation.DESCRIBE, ConfigResourceTypes.BROKER, "");
+    StringBuilder table = new StringBuilder();
+    int omitted = 0;
+    for (SocketServerMetrics.SoftwareCount count : context.socketMetrics().softwareCounts()) {
+      String line =
+          String.join(
+              ",",
+              count.listener(),
+              count.software().name(),
+              count.software().version(),
+              count.connections() + "\n");
+      if (table.length() + line.length() <= MAX_LENGTH) {
+        table.append(line);
+      } else {
+        omitted += count.connections();
+      }
+    }
+    if (omitted > 0) {
+      table.append("*,others,~,").append(omitted).append('\n');
+    }
+    return new ConfigDescription(
+        KEY,
+        null,
+        table.toString(),
+        ConfigSource.DEFAULT,
+        false,
+        true,
+        List.of(),
+        "The open connections by listener and client software.");
+  }
+}
