@@ -19,7 +19,8 @@ final class AccessNames {
     }
     if (name.length() > MAX_LENGTH || name.chars().anyMatch(Character::isISOControl)) {
       throw ConsoleException.badRequest(
-          "The %s must have at most %d characters, and no control characters.".formatted(field, MAX_LENGTH));
+          "The %s must have at most %d characters, and no control characters."
+              .formatted(field, MAX_LENGTH));
     }
     return name;
   }

@@ -47,20 +47,31 @@ final class AclActions {
       operations = operations.stream().distinct().toList();
       host = AccessNames.checked("host", Objects.requireNonNullElse(host, "*").strip());
       String defaultName = resourceType == ResourceType.CLUSTER ? CLUSTER_NAME : "";
-      resourceName = AccessNames.checked("resource name", Objects.requireNonNullElse(resourceName, defaultName).strip());
+      resourceName =
+          AccessNames.checked(
+              "resource name", Objects.requireNonNullElse(resourceName, defaultName).strip());
       if (resourceType == ResourceType.CLUSTER && !resourceName.equals(CLUSTER_NAME)) {
-        throw ConsoleException.badRequest("The cluster resource is always named " + CLUSTER_NAME + ". Leave the name empty.");
+        throw ConsoleException.badRequest(
+            "The cluster resource is always named " + CLUSTER_NAME + ". Leave the name empty.");
       }
       if (patternType == PatternType.PREFIXED && resourceName.endsWith("*")) {
-        throw ConsoleException.badRequest("A * in a prefix is not a wildcard. Remove it, or use the literal name * for all resources.");
+        throw ConsoleException.badRequest(
+            "A * in a prefix is not a wildcard. Remove it, or use the literal name * for all resources.");
       }
     }
 
     List<AclBinding> bindings() {
       return operations.stream()
-          .map(operation -> new AclBinding(principal, Objects.requireNonNull(host),
-                      Objects.requireNonNullElse(permission, Permission.ALLOW), operation, resourceType,
-                      Objects.requireNonNullElse(patternType, PatternType.LITERAL), Objects.requireNonNull(resourceName)))
+          .map(
+              operation ->
+                  new AclBinding(
+                      principal,
+                      Objects.requireNonNull(host),
+                      Objects.requireNonNullElse(permission, Permission.ALLOW),
+                      operation,
+                      resourceType,
+                      Objects.requireNonNullElse(patternType, PatternType.LITERAL),
+                      Objects.requireNonNull(resourceName)))
           .toList();
     }
 
@@ -74,10 +85,20 @@ final class AclActions {
     List<AclBinding> acls = input.bindings();
     List<CreateAcls.Request.AclCreation> creations =
         acls.stream()
-            .map(acl -> new CreateAcls.Request.AclCreation(acl.resourceType().code(), acl.resourceName(), acl.patternType().code(), acl.principal(), acl.host(), acl.operation().code(), acl.permission().code()))
+            .map(
+                acl ->
+                    new CreateAcls.Request.AclCreation(
+                        acl.resourceType().code(),
+                        acl.resourceName(),
+                        acl.patternType().code(),
+                        acl.principal(),
+                        acl.host(),
+                        acl.operation().code(),
+                        acl.permission().code()))
             .toList();
     CreateAcls.Response response =
-        kafka.sendToAnyBroker(KafkaCall.of(new CreateAcls.Request(creations), CreateAcls.Response.class).since(1));
+        kafka.sendToAnyBroker(
+            KafkaCall.of(new CreateAcls.Request(creations), CreateAcls.Response.class).since(1));
     for (CreateAcls.Response.AclCreationResult result : response.results()) {
       KafkaErrors.check(result.errorCode(), result.errorMessage(), "create the ACL");
     }
@@ -89,10 +110,21 @@ final class AclActions {
   static String delete(ConsoleSession session, AclBinding acl) {
     KafkaClusterClient kafka = session.kafka();
     DeleteAcls.Request.Filter filter =
-        new DeleteAcls.Request.Filter(acl.resourceType().code(), acl.resourceName(), acl.patternType().code(), acl.principal(), acl.host(), acl.operation().code(), acl.permission().code());
+        new DeleteAcls.Request.Filter(
+            acl.resourceType().code(),
+            acl.resourceName(),
+            acl.patternType().code(),
+            acl.principal(),
+            acl.host(),
+            acl.operation().code(),
+            acl.permission().code());
     DeleteAcls.Response.FilterResult result =
-        kafka.sendToAnyBroker(KafkaCall.of(new DeleteAcls.Request(List.of(filter)), DeleteAcls.Response.class).since(1))
-            .filterResults().get(0);
+        kafka
+            .sendToAnyBroker(
+                KafkaCall.of(new DeleteAcls.Request(List.of(filter)), DeleteAcls.Response.class)
+                    .since(1))
+            .filterResults()
+            .get(0);
     KafkaErrors.check(result.errorCode(), result.errorMessage(), "delete the ACL");
     if (result.matchingAcls().isEmpty()) {
       throw ConsoleException.notFound("There is no such ACL. It may have been deleted already.");
@@ -106,7 +138,16 @@ final class AclActions {
 
   private static boolean exists(KafkaClusterClient kafka, AclBinding acl) {
     DescribeAcls.Response response =
-        AclList.describe(kafka, new DescribeAcls.Request(acl.resourceType().code(), acl.resourceName(), acl.patternType().code(), acl.principal(), acl.host(), acl.operation().code(), acl.permission().code()));
+        AclList.describe(
+            kafka,
+            new DescribeAcls.Request(
+                acl.resourceType().code(),
+                acl.resourceName(),
+                acl.patternType().code(),
+                acl.principal(),
+                acl.host(),
+                acl.operation().code(),
+                acl.permission().code()));
     KafkaErrors.check(response.errorCode(), response.errorMessage(), "list ACLs");
     return !response.resources().isEmpty();
   }

@@ -25,7 +25,12 @@ public record AclBinding(
 
   /** The kind of resource that an ACL applies to. */
   public enum ResourceType implements ProtocolEnum {
-    TOPIC(2), GROUP(3), CLUSTER(4), TRANSACTIONAL_ID(5), DELEGATION_TOKEN(6), USER(7);
+    TOPIC(2),
+    GROUP(3),
+    CLUSTER(4),
+    TRANSACTIONAL_ID(5),
+    DELEGATION_TOKEN(6),
+    USER(7);
 
     private final byte code;
 
@@ -41,7 +46,8 @@ public record AclBinding(
 
   /** How an ACL's resource name is matched (KIP-290). */
   public enum PatternType implements ProtocolEnum {
-    LITERAL(3), PREFIXED(4);
+    LITERAL(3),
+    PREFIXED(4);
 
     private final byte code;
 
@@ -57,7 +63,20 @@ public record AclBinding(
 
   /** The operation that an ACL allows or denies. */
   public enum Operation implements ProtocolEnum {
-    ALL(2), READ(3), WRITE(4), CREATE(5), DELETE(6), ALTER(7), DESCRIBE(8), CLUSTER_ACTION(9), DESCRIBE_CONFIGS(10), ALTER_CONFIGS(11), IDEMPOTENT_WRITE(12), CREATE_TOKENS(13), DESCRIBE_TOKENS(14), TWO_PHASE_COMMIT(15);
+    ALL(2),
+    READ(3),
+    WRITE(4),
+    CREATE(5),
+    DELETE(6),
+    ALTER(7),
+    DESCRIBE(8),
+    CLUSTER_ACTION(9),
+    DESCRIBE_CONFIGS(10),
+    ALTER_CONFIGS(11),
+    IDEMPOTENT_WRITE(12),
+    CREATE_TOKENS(13),
+    DESCRIBE_TOKENS(14),
+    TWO_PHASE_COMMIT(15);
 
     private final byte code;
 
@@ -73,7 +92,8 @@ public record AclBinding(
 
   /** Whether an ACL allows or denies. A denial takes precedence. */
   public enum Permission implements ProtocolEnum {
-    ALLOW(3), DENY(2);
+    ALLOW(3),
+    DENY(2);
 
     private final byte code;
 
@@ -96,7 +116,14 @@ public record AclBinding(
     PatternType pattern = forCode(PatternType.values(), resource.patternType());
     return permission == null || operation == null || type == null || pattern == null
         ? null
-        : new AclBinding(entry.principal(), entry.host(), permission, operation, type, pattern, resource.resourceName());
+        : new AclBinding(
+            entry.principal(),
+            entry.host(),
+            permission,
+            operation,
+            type,
+            pattern,
+            resource.resourceName());
   }
 
   private static <E extends ProtocolEnum> @Nullable E forCode(E[] constants, byte code) {
@@ -112,6 +139,13 @@ public record AclBinding(
   /** Returns the ACL in words, for the log and for confirmations. */
   public String describe() {
     return "%s %s %s on %s %s%s from host %s"
-        .formatted(permission, principal, operation, resourceType, patternType == PatternType.PREFIXED ? "prefix " : "", resourceName, host);
+        .formatted(
+            permission,
+            principal,
+            operation,
+            resourceType,
+            patternType == PatternType.PREFIXED ? "prefix " : "",
+            resourceName,
+            host);
   }
 }

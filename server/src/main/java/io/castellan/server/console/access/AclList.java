@@ -58,7 +58,10 @@ public record AclList(
                 input.resourceType() == null ? AclBinding.ANY : input.resourceType().code(),
                 input.appliesTo(),
                 input.appliesTo() == null ? AclBinding.ANY : MATCH,
-                null, null, AclBinding.ANY, AclBinding.ANY));
+                null,
+                null,
+                AclBinding.ANY,
+                AclBinding.ANY));
     boolean enabled = response.errorCode() != ErrorCode.SECURITY_DISABLED.code();
     if (enabled) {
       KafkaErrors.check(response.errorCode(), response.errorMessage(), "list ACLs");
@@ -70,7 +73,8 @@ public record AclList(
       for (DescribeAcls.Response.AclDescription entry : resource.acls()) {
         AclBinding acl = AclBinding.of(resource, entry);
         if (acl == null) {
-          warnings.add("Some ACLs are of a kind that this console does not know. Use kafka-acls.sh.");
+          warnings.add(
+              "Some ACLs are of a kind that this console does not know. Use kafka-acls.sh.");
         } else if (Stream.of(acl.principal(), acl.resourceName(), acl.host())
             .anyMatch(field -> field.toLowerCase(Locale.ROOT).contains(text))) {
           acls.add(acl);
@@ -78,7 +82,8 @@ public record AclList(
       }
     }
     acls.sort(ORDER);
-    return new AclList(enabled, ListPage.of(acls, input.page(), input.pageSize()), List.copyOf(warnings));
+    return new AclList(
+        enabled, ListPage.of(acls, input.page(), input.pageSize()), List.copyOf(warnings));
   }
 
   static DescribeAcls.Response describe(KafkaClusterClient kafka, DescribeAcls.Request filter) {

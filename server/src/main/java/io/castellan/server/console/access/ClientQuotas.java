@@ -61,10 +61,12 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
       boolean defaultClientId,
       @Nullable String ip,
       boolean defaultIp,
-      @Description("Such as producer_byte_rate; for an IP address, connection_creation_rate") String key,
+      @Description("Such as producer_byte_rate; for an IP address, connection_creation_rate")
+          String key,
       double value) {
     ClientQuota quota() {
-      return new ClientQuota(new QuotaEntity(user, defaultUser, clientId, defaultClientId, ip, defaultIp), key, value);
+      return new ClientQuota(
+          new QuotaEntity(user, defaultUser, clientId, defaultClientId, ip, defaultIp), key, value);
     }
   }
 
@@ -82,7 +84,10 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   /** Returns all quotas, sorted by entity and key. */
   private static List<ClientQuota> describeAll(KafkaClusterClient kafka) {
     DescribeClientQuotas.Response response =
-        kafka.sendToAnyBroker(KafkaCall.of(new DescribeClientQuotas.Request(List.of(), false), DescribeClientQuotas.Response.class));
+        kafka.sendToAnyBroker(
+            KafkaCall.of(
+                new DescribeClientQuotas.Request(List.of(), false),
+                DescribeClientQuotas.Response.class));
     KafkaErrors.check(response.errorCode(), response.errorMessage(), "list quotas");
     Map<String, List<ClientQuota>> byEntity = new TreeMap<>();
     if (response.entries() != null) {
@@ -102,28 +107,44 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     if (!Double.isFinite(quota.value()) || quota.value() <= 0) {
       throw ConsoleException.badRequest("The value of a quota must be greater than 0.");
     }
-    alter(session.kafka(), quota.entity(), new AlterClientQuotas.Request.OpData(quota.key(), quota.value(), false));
+    alter(
+        session.kafka(),
+        quota.entity(),
+        new AlterClientQuotas.Request.OpData(quota.key(), quota.value(), false));
     ChangePropagation.await(() -> describeAll(session.kafka()).contains(quota));
     return "Set " + quota.key() + " to " + quota.valueWithUnit() + ".";
   }
 
   static String remove(ConsoleSession session, QuotaId input) {
-    alter(session.kafka(), input.entity(), new AlterClientQuotas.Request.OpData(input.key(), 0, true));
+    alter(
+        session.kafka(),
+        input.entity(),
+        new AlterClientQuotas.Request.OpData(input.key(), 0, true));
     ChangePropagation.await(
-        () -> describeAll(session.kafka()).stream().noneMatch(quota -> input.equals(new QuotaId(quota.entity(), quota.key()))));
+        () ->
+            describeAll(session.kafka()).stream()
+                .noneMatch(quota -> input.equals(new QuotaId(quota.entity(), quota.key()))));
     return "Removed the " + input.key() + " quota.";
   }
 
-  private static void alter(KafkaClusterClient kafka, QuotaEntity entity, AlterClientQuotas.Request.OpData change) {
+  private static void alter(
+      KafkaClusterClient kafka, QuotaEntity entity, AlterClientQuotas.Request.OpData change) {
     entity.validate();
     AccessNames.checked("key", change.key());
     if (entity.isIp() != change.key().equals(IP_KEY)) {
-      throw ConsoleException.badRequest(IP_KEY + " applies only to IP addresses, and is their only quota.");
+      throw ConsoleException.badRequest(
+          IP_KEY + " applies only to IP addresses, and is their only quota.");
     }
     AlterClientQuotas.Request request =
-        new AlterClientQuotas.Request(List.of(new AlterClientQuotas.Request.EntryData(entity.parts(), List.of(change))), false);
+        new AlterClientQuotas.Request(
+            List.of(new AlterClientQuotas.Request.EntryData(entity.parts(), List.of(change))),
+            false);
     AlterClientQuotas.Response.EntryData result =
-        kafka.sendToAnyBroker(KafkaCall.of(request, AlterClientQuotas.Response.class)).entries().get(0);
-    KafkaErrors.check(result.errorCode(), result.errorMessage(), "change the quota of " + entity.describe());
+        kafka
+            .sendToAnyBroker(KafkaCall.of(request, AlterClientQuotas.Response.class))
+            .entries()
+            .get(0);
+    KafkaErrors.check(
+        result.errorCode(), result.errorMessage(), "change the quota of " + entity.describe());
   }
 }

@@ -37,17 +37,26 @@ public record QuotaEntity(
         names.put(part.entityType(), part.entityName());
       }
     }
-    return new QuotaEntity(names.get(USER), defaults.contains(USER), names.get(CLIENT_ID), defaults.contains(CLIENT_ID), names.get(IP), defaults.contains(IP));
+    return new QuotaEntity(
+        names.get(USER),
+        defaults.contains(USER),
+        names.get(CLIENT_ID),
+        defaults.contains(CLIENT_ID),
+        names.get(IP),
+        defaults.contains(IP));
   }
 
   /** Fails unless a user's input names a valid combination of parts. */
   void validate() {
-    if ((user != null && defaultUser) || (clientId != null && defaultClientId) || (ip != null && defaultIp)) {
+    if ((user != null && defaultUser)
+        || (clientId != null && defaultClientId)
+        || (ip != null && defaultIp)) {
       throw ConsoleException.badRequest("Give either a name or its default, not both.");
     }
     List<AlterClientQuotas.Request.EntityData> parts = parts();
     if (parts.isEmpty() || (isIp() && parts.size() > 1)) {
-      throw ConsoleException.badRequest("A quota applies to a user, a client id or both, or else to an IP address.");
+      throw ConsoleException.badRequest(
+          "A quota applies to a user, a client id or both, or else to an IP address.");
     }
     for (AlterClientQuotas.Request.EntityData part : parts) {
       if (part.entityName() != null) {
@@ -82,7 +91,11 @@ public record QuotaEntity(
   /** Returns the entity in words, such as {@code user alice and the default client-id}. */
   public String describe() {
     return parts().stream()
-        .map(part -> part.entityName() == null ? "the default " + part.entityType() : part.entityType() + " " + part.entityName())
+        .map(
+            part ->
+                part.entityName() == null
+                    ? "the default " + part.entityType()
+                    : part.entityType() + " " + part.entityName())
         .collect(Collectors.joining(" and "));
   }
 }

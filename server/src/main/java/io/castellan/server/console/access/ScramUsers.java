@@ -39,7 +39,8 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   /** A user's credential for one mechanism. */
   public record ScramUser(String name, String mechanism, int iterations) {}
 
-  record CredentialId(String name, @Description("SCRAM-SHA-256 or SCRAM-SHA-512") String mechanism) {
+  record CredentialId(
+      String name, @Description("SCRAM-SHA-256 or SCRAM-SHA-512") String mechanism) {
     CredentialId {
       mechanism = hashOf(mechanism).mechanism();
     }
@@ -57,10 +58,12 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
       }
       mechanism = hashOf(mechanism).mechanism();
       if (password.isEmpty() || password.length() > MAX_PASSWORD_LENGTH) {
-        throw ConsoleException.badRequest("The password must have 1 to " + MAX_PASSWORD_LENGTH + " characters.");
+        throw ConsoleException.badRequest(
+            "The password must have 1 to " + MAX_PASSWORD_LENGTH + " characters.");
       }
       if (iterations != null && (iterations < MIN_ITERATIONS || iterations > MAX_ITERATIONS)) {
-        throw ConsoleException.badRequest("iterations must be from " + MIN_ITERATIONS + " to " + MAX_ITERATIONS + ".");
+        throw ConsoleException.badRequest(
+            "iterations must be from " + MIN_ITERATIONS + " to " + MAX_ITERATIONS + ".");
       }
     }
 
@@ -90,13 +93,18 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
 
   private static List<ScramUser> describeAll(KafkaClusterClient kafka) {
     DescribeUserScramCredentials.Response response =
-        kafka.sendToAnyBroker(KafkaCall.of(new DescribeUserScramCredentials.Request(null), DescribeUserScramCredentials.Response.class));
+        kafka.sendToAnyBroker(
+            KafkaCall.of(
+                new DescribeUserScramCredentials.Request(null),
+                DescribeUserScramCredentials.Response.class));
     KafkaErrors.check(response.errorCode(), response.errorMessage(), "list SCRAM users");
     List<ScramUser> users = new ArrayList<>();
     for (DescribeUserScramCredentials.Response.Result user : response.results()) {
       for (DescribeUserScramCredentials.Response.CredentialInfo info : user.credentialInfos()) {
         ScramHash hash = ScramHash.forCode(info.mechanism());
-        users.add(new ScramUser(user.user(), hash == null ? "unknown" : hash.mechanism(), info.iterations()));
+        users.add(
+            new ScramUser(
+                user.user(), hash == null ? "unknown" : hash.mechanism(), info.iterations()));
       }
     }
     return users;
@@ -109,8 +117,16 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
     byte[] salt = new byte[SALT_BYTES];
     RANDOM.nextBytes(salt);
     AlterUserScramCredentials.Request.ScramCredentialUpsertion upsertion =
-        new AlterUserScramCredentials.Request.ScramCredentialUpsertion(input.name(), hash.code(), iterations, Bytes.wrap(salt), Bytes.wrap(hash.saltedPassword(input.password(), salt, iterations)));
-    alter(session.kafka(), new AlterUserScramCredentials.Request(List.of(), List.of(upsertion)), "set the password");
+        new AlterUserScramCredentials.Request.ScramCredentialUpsertion(
+            input.name(),
+            hash.code(),
+            iterations,
+            Bytes.wrap(salt),
+            Bytes.wrap(hash.saltedPassword(input.password(), salt, iterations)));
+    alter(
+        session.kafka(),
+        new AlterUserScramCredentials.Request(List.of(), List.of(upsertion)),
+        "set the password");
     ScramUser expected = new ScramUser(input.name(), input.mechanism(), iterations);
     ChangePropagation.await(() -> describeAll(session.kafka()).contains(expected));
     return "Set the " + input.mechanism() + " password.";
@@ -118,17 +134,29 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
 
   static String delete(ConsoleSession session, CredentialId input) {
     AlterUserScramCredentials.Request.ScramCredentialDeletion deletion =
-        new AlterUserScramCredentials.Request.ScramCredentialDeletion(AccessNames.checked("user name", input.name()), hashOf(input.mechanism()).code());
-    alter(session.kafka(), new AlterUserScramCredentials.Request(List.of(deletion), List.of()), "delete the credential");
+        new AlterUserScramCredentials.Request.ScramCredentialDeletion(
+            AccessNames.checked("user name", input.name()), hashOf(input.mechanism()).code());
+    alter(
+        session.kafka(),
+        new AlterUserScramCredentials.Request(List.of(deletion), List.of()),
+        "delete the credential");
     ChangePropagation.await(
-        () -> describeAll(session.kafka()).stream()
-                .noneMatch(user -> user.name().equals(input.name()) && user.mechanism().equals(input.mechanism())));
+        () ->
+            describeAll(session.kafka()).stream()
+                .noneMatch(
+                    user ->
+                        user.name().equals(input.name())
+                            && user.mechanism().equals(input.mechanism())));
     return "Deleted the " + input.mechanism() + " credential.";
   }
 
-  private static void alter(KafkaClusterClient kafka, AlterUserScramCredentials.Request request, String attempt) {
+  private static void alter(
+      KafkaClusterClient kafka, AlterUserScramCredentials.Request request, String attempt) {
     AlterUserScramCredentials.Response.Result result =
-        kafka.sendToController(KafkaCall.of(request, AlterUserScramCredentials.Response.class)).results().get(0);
+        kafka
+            .sendToController(KafkaCall.of(request, AlterUserScramCredentials.Response.class))
+            .results()
+            .get(0);
     KafkaErrors.check(result.errorCode(), result.errorMessage(), attempt + " of " + result.user());
   }
 }

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Builds config requests for selected keys of many resources, which {@link ConfigResource} cannot. */
+/**
+ * Builds config requests for selected keys of many resources, which {@link ConfigResource} cannot.
+ */
 final class ConfigRequests {
   static final byte TOPIC = 2;
   static final byte BROKER = 4;

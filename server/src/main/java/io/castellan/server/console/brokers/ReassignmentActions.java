@@ -160,7 +160,8 @@ final class ReassignmentActions {
     partitions.stream()
         .collect(
             Collectors.groupingBy(
-                PartitionId::topic, Collectors.mapping(PartitionId::partition, Collectors.toList())))
+                PartitionId::topic,
+                Collectors.mapping(PartitionId::partition, Collectors.toList())))
         .forEach((topic, ids) -> topics.add(new ElectLeaders.Request.TopicPartitions(topic, ids)));
     byte preferred = 0;
     ElectLeaders.Response response =
@@ -207,7 +208,9 @@ final class ReassignmentActions {
         throw ConsoleException.conflict(
             "%s The request failed for %d of %s."
                 .formatted(
-                    messages.get(0), messages.size(), DisplayFormat.count(partitions, "partition")));
+                    messages.get(0),
+                    messages.size(),
+                    DisplayFormat.count(partitions, "partition")));
       }
     }
   }

@@ -67,7 +67,8 @@ public record ReassignmentProgress(
       PartitionId id = move.partition();
       long copied =
           move.adding().stream()
-              .mapToLong(broker -> sizesByBroker.getOrDefault(broker, Map.of()).getOrDefault(id, 0L))
+              .mapToLong(
+                  broker -> sizesByBroker.getOrDefault(broker, Map.of()).getOrDefault(id, 0L))
               .sum();
       long total = sizes.getOrDefault(id, 0L) * move.adding().size();
       ongoing.add(

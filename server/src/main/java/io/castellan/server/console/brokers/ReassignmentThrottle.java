@@ -124,7 +124,8 @@ public record ReassignmentThrottle(
     byTopic.forEach(
         (topic, ofTopic) ->
             lists.put(
-                topic, List.of(replicaList(ofTopic, Move::from), replicaList(ofTopic, Move::adding))));
+                topic,
+                List.of(replicaList(ofTopic, Move::from), replicaList(ofTopic, Move::adding))));
     alterTopics(kafka, lists);
     String rate = Long.toString(bytesPerSecond);
     involved.forEach(id -> alterBroker(kafka, id, List.of(rate, rate)));
@@ -140,7 +141,8 @@ public record ReassignmentThrottle(
   private static String replicaList(List<Move> moves, Function<Move, List<Integer>> brokerIds) {
     return moves.stream()
         .flatMap(
-            move -> brokerIds.apply(move).stream().map(id -> move.partition().partition() + ":" + id))
+            move ->
+                brokerIds.apply(move).stream().map(id -> move.partition().partition() + ":" + id))
         .sorted()
         .collect(Collectors.joining(","));
   }

@@ -1,0 +1,200 @@
+package io.castellan.server.console.brokers;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.console.brokers.ReassignmentPlanner.Broker;
+import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Checks the planner's guarantees on seeded random clusters. */
+@Timeout(120)
+class ReassignmentPlannerTest {
+  private static final int SEEDS = 200;
+
+  @Test
+  void balanceWithoutRacksEvensOutReplicasWithTheFewestCopies() {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Random random = new Random(seed);
+      List<Broker> brokers = brokers(3 + random.nextInt(8), 0);
+      Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 3);
+
+      List<Move> moves = ReassignmentPlanner.balance(brokers, before);
+
+      assertTrue(spread(loads(brokers, apply(before, moves), r -> r)) <= 1, "seed " + seed);
+      assertEquals(fewestCopies(loads(brokers, before, r -> r)), copies(moves), "seed " + seed);
+    }
+  }
+
+  @Test
+  void balanceEvensOutPreferredLeaders() {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Random random = new Random(seed);
+      List<Broker> brokers = brokers(3 + random.nextInt(8), 0);
+      int factor = 1 + random.nextInt(3);
+      Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, factor, factor);
+
+      var after = apply(before, ReassignmentPlanner.balance(brokers, before));
+
+      assertTrue(spread(loads(brokers, after, r -> r.subList(0, 1))) <= 1, "seed " + seed);
+    }
+  }
+
+  @Test
+  void balanceUsesAsManyRacksAsPossibleAndEvensOutEachRack() {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Random random = new Random(seed);
+      int racks = 2 + random.nextInt(3);
+      List<Broker> brokers = brokers(4 + random.nextInt(7), racks);
+      Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 4);
+
+      var after = apply(before, ReassignmentPlanner.balance(brokers, before));
+
+      for (List<Integer> replicas : after.values()) {
+        assertEquals(Math.min(racks, replicas.size()), racksOf(replicas, racks), "seed " + seed);
+      }
+      for (List<Broker> rack :
+          brokers.stream().collect(Collectors.groupingBy(Broker::rack)).values()) {
+        assertTrue(spread(loads(rack, after, r -> r)) <= 1, "seed " + seed);
+      }
+      assertEquals(List.of(), ReassignmentPlanner.balance(brokers, after), "seed " + seed);
+    }
+  }
+
+  @Test
+  void drainMovesOnlyTheDrainedReplicasAndLosesNoRack() {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Random random = new Random(seed);
+      List<Broker> brokers = brokers(6 + random.nextInt(5), 3);
+      Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 4);
+
+      List<Move> moves = ReassignmentPlanner.drain(brokers.subList(1, brokers.size()), before);
+
+      assertEquals(0, loads(brokers, apply(before, moves), r -> r).get(0), "seed " + seed);
+      assertEquals(loads(brokers, before, r -> r).get(0), copies(moves), "seed " + seed);
+      for (Move move : moves) {
+        assertTrue(move.from().contains(0), "seed " + seed);
+        assertTrue(racksOf(move.to(), 3) >= racksOf(move.from(), 3), "seed " + seed);
+      }
+    }
+  }
+
+  @Test
+  void drainIsRefusedIfTooFewBrokersRemain() {
+    var assignment = Map.of(new PartitionId("orders", 0), List.of(0, 1, 2));
+
+    ConsoleException refusal =
+        assertThrows(
+            ConsoleException.class, () -> ReassignmentPlanner.drain(brokers(2, 0), assignment));
+
+    assertEquals(
+        "Topic orders has replication factor 3, but only 2 brokers would remain. Add a broker first.",
+        refusal.getMessage());
+  }
+
+  @Test
+  void newBrokerReceivesAShareOfEveryTopic() {
+    Map<PartitionId, List<Integer>> before = new HashMap<>();
+    for (int i = 0; i < 8; i++) {
+      before.put(new PartitionId(i < 4 ? "a" : "b", i % 4), List.of(0));
+    }
+
+    List<Move> moves = ReassignmentPlanner.balance(brokers(2, 0), before);
+
+    assertEquals(
+        List.of("a", "a", "b", "b"), moves.stream().map(move -> move.partition().topic()).toList());
+  }
+
+  @Test
+  void balancesTenThousandPartitionsAfterTheClusterHasDoubled() {
+    Map<PartitionId, List<Integer>> before = new HashMap<>();
+    for (int i = 0; i < 10_000; i++) {
+      before.put(
+          new PartitionId("topic-" + i / 20, i % 20), List.of(i % 6, (i + 1) % 6, (i + 2) % 6));
+    }
+    List<Broker> brokers = brokers(12, 3);
+
+    var after = apply(before, ReassignmentPlanner.balance(brokers, before));
+
+    assertEquals(0, spread(loads(brokers, after, r -> r)));
+    assertEquals(1, spread(loads(brokers, after, r -> r.subList(0, 1))));
+  }
+
+  /** Returns brokers with ids from 0, which are assigned to the racks in turn. */
+  private static List<Broker> brokers(int count, int racks) {
+    return IntStream.range(0, count)
+        .mapToObj(id -> new Broker(id, racks == 0 ? null : "rack-" + id % racks))
+        .toList();
+  }
+
+  private static long racksOf(List<Integer> replicas, int racks) {
+    return replicas.stream().map(id -> id % racks).distinct().count();
+  }
+
+  /** Places each partition on a random prefix of the brokers, so low ids get more replicas. */
+  private static Map<PartitionId, List<Integer>> skewedAssignment(
+      Random random, List<Broker> brokers, int minFactor, int maxFactor) {
+    Map<PartitionId, List<Integer>> assignment = new HashMap<>();
+    for (int topic = random.nextInt(5); topic >= 0; topic--) {
+      int factor = random.nextInt(minFactor, maxFactor + 1);
+      for (int partition = random.nextInt(20); partition >= 0; partition--) {
+        List<Integer> ids =
+            new ArrayList<>(
+                IntStream.range(0, random.nextInt(factor, brokers.size() + 1)).boxed().toList());
+        Collections.shuffle(ids, random);
+        assignment.put(new PartitionId("topic-" + topic, partition), ids.subList(0, factor));
+      }
+    }
+    return assignment;
+  }
+
+  /** Returns the new assignment, and fails if a move changes the replication factor. */
+  private static Map<PartitionId, List<Integer>> apply(
+      Map<PartitionId, List<Integer>> before, List<Move> moves) {
+    Map<PartitionId, List<Integer>> after = new HashMap<>(before);
+    for (Move move : moves) {
+      assertEquals(move.from(), after.put(move.partition(), move.to()));
+      assertEquals(move.from().size(), move.to().size());
+      assertEquals(move.from().size(), Set.copyOf(move.to()).size());
+    }
+    return after;
+  }
+
+  private static List<Integer> loads(
+      List<Broker> brokers,
+      Map<PartitionId, List<Integer>> assignment,
+      Function<List<Integer>, List<Integer>> counted) {
+    Map<Integer, Integer> counts = ClusterAssignment.countByBroker(assignment.values(), counted);
+    return brokers.stream().map(broker -> counts.getOrDefault(broker.id(), 0)).toList();
+  }
+
+  private static int spread(List<Integer> loads) {
+    return Collections.max(loads) - Collections.min(loads);
+  }
+
+  private static int copies(List<Move> moves) {
+    return moves.stream().mapToInt(move -> move.adding().size()).sum();
+  }
+
+  /** Every broker must come down to the rounded-up mean, and up to the rounded-down mean. */
+  private static int fewestCopies(List<Integer> loads) {
+    double mean = loads.stream().mapToInt(load -> load).average().orElseThrow();
+    return Math.max(
+        loads.stream().mapToInt(load -> Math.max(0, load - (int) Math.ceil(mean))).sum(),
+        loads.stream().mapToInt(load -> Math.max(0, (int) mean - load)).sum());
+  }
+}
