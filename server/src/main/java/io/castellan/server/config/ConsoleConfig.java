@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param allowedHosts the host names that a request's Host header may have, in lower case
  * @param kafka how to connect to Kafka, or null if there is no broker
  * @param zooKeeper how to connect to ZooKeeper, or null if its address is not known
+ * @param history how the cluster is sampled and where its history is stored
  */
 public record ConsoleConfig(
     Settings settings,
@@ -30,7 +31,8 @@ public record ConsoleConfig(
     @Nullable TlsSettings tls,
     Set<String> allowedHosts,
     @Nullable ConsoleKafkaAccess kafka,
-    @Nullable ConsoleZooKeeperAccess zooKeeper) {
+    @Nullable ConsoleZooKeeperAccess zooKeeper,
+    ConsoleHistoryConfig history) {
 
   /** The prefix of all console keys. */
   public static final String PREFIX = "castellan.console.";
@@ -94,7 +96,7 @@ public record ConsoleConfig(
       return null;
     }
     if (!settings.getBoolean(UI_ENABLED)) {
-      return create(settings, List.of(), null, null);
+      return create(settings, List.of(), null, null, List.of());
     }
     List<String> hosts = new ArrayList<>();
     if (broker != null) {
@@ -104,7 +106,8 @@ public record ConsoleConfig(
         settings,
         hosts,
         broker == null ? null : ConsoleKafkaAccess.ofBroker(settings, broker),
-        zooKeeper.get());
+        zooKeeper.get(),
+        broker == null ? List.of() : LogSettings.dirs(broker.settings()));
   }
 
   /**
@@ -123,7 +126,8 @@ public record ConsoleConfig(
         settings,
         List.of(),
         bootstrapServers.isEmpty() ? null : ConsoleKafkaAccess.remote(settings, bootstrapServers),
-        zooKeeper);
+        zooKeeper,
+        List.of());
   }
 
   private static Map<String, String> entries(
@@ -170,7 +174,8 @@ public record ConsoleConfig(
       Settings settings,
       List<String> advertisedHosts,
       @Nullable ConsoleKafkaAccess kafka,
-      @Nullable ConsoleZooKeeperAccess zooKeeper) {
+      @Nullable ConsoleZooKeeperAccess zooKeeper,
+      List<Path> logDirs) {
     InetSocketAddress address = parseAddress(settings.getText(LISTENER));
     Set<String> hosts = new HashSet<>(List.of("localhost"));
     hosts.add(address.getHostString().toLowerCase(Locale.ROOT));
@@ -180,7 +185,14 @@ public record ConsoleConfig(
     }
     hosts.remove("");
     ConsoleConfig config =
-        new ConsoleConfig(settings, address, tls(settings), Set.copyOf(hosts), kafka, zooKeeper);
+        new ConsoleConfig(
+            settings,
+            address,
+            tls(settings),
+            Set.copyOf(hosts),
+            kafka,
+            zooKeeper,
+            ConsoleHistoryConfig.of(settings, logDirs));
     if (config.isOpenToNetworkWithoutLogin() && !settings.getBoolean(ALLOW_ANONYMOUS)) {
       throw new ConfigException(
           LISTENER

@@ -4,6 +4,8 @@ import io.castellan.server.console.access.AccessControlRoutes;
 import io.castellan.server.console.brokers.BrokerRoutes;
 import io.castellan.server.console.client.ClusterAccess;
 import io.castellan.server.console.groups.GroupRoutes;
+import io.castellan.server.console.history.ClusterHistory;
+import io.castellan.server.console.history.HistoryRoutes;
 import io.castellan.server.console.messages.MessageRoutes;
 import io.castellan.server.console.overview.OverviewRoutes;
 import io.castellan.server.console.topics.TopicRoutes;
@@ -20,15 +22,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Assembles the sections of the web console. That happens at the first request, so that a console
- * nobody opens costs no startup time and little memory. Thread-safe.
+ * nobody opens costs no startup time and little memory. Only the history starts at once.
+ * Thread-safe.
  */
 final class ConsoleApplication implements AutoCloseable {
   private final ClusterAccess cluster;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final ClusterHistory history;
   private @Nullable ConsoleDispatcher dispatcher;
 
   ConsoleApplication(ClusterAccess cluster) {
     this.cluster = cluster;
+    history = resources.add(ClusterHistory.start(cluster));
   }
 
   /** Returns the dispatcher for the listener on the given port, creating it on first use. */
@@ -48,6 +53,7 @@ final class ConsoleApplication implements AutoCloseable {
     BrokerRoutes.addTo(routes, cluster);
     ZooKeeperRoutes.addTo(routes, cluster);
     AccessControlRoutes.addTo(routes, cluster);
+    HistoryRoutes.addTo(routes, history);
     return routes;
   }
 

@@ -1,0 +1,61 @@
+package io.castellan.server.console.history;
+
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.Description;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parameters of a request for one chart. Without a topic, group or broker it is the cluster's.
+ */
+public record HistoryQuery(
+    HistoryMetric metric,
+    @Description("Limits records_in, bytes_in, size or lag to a topic") @Nullable String topic,
+    @Description("Limits lag to a group") @Nullable String group,
+    @Description("Limits size to a broker") @Nullable Integer broker,
+    @Description("How far back to go, such as 30m, 6h or 15d. The default is 1h")
+        @Nullable String range) {
+
+  private static final Pattern RANGE = Pattern.compile("([1-9]\\d{0,3})([mhd])");
+
+  /** The longest name that the Kafka protocol can carry, at three bytes per character. */
+  private static final int MAX_NAME_LENGTH = Short.MAX_VALUE / 3;
+
+  /** Rejects parameters that do not apply to the metric. */
+  void validate() {
+    if (topic != null && !metric.isPerTopic()) {
+      throw ConsoleException.badRequest(
+          "topic applies only to records_in, bytes_in, size and lag.");
+    }
+    if (group != null && metric != HistoryMetric.LAG) {
+      throw ConsoleException.badRequest("group applies only to lag.");
+    }
+    if (broker != null && (metric != HistoryMetric.SIZE || topic != null)) {
+      throw ConsoleException.badRequest(
+          "broker applies only to size, and not together with topic.");
+    }
+    if (metric == HistoryMetric.LAG && group == null && topic == null) {
+      throw ConsoleException.badRequest("lag needs a group, a topic or both.");
+    }
+    if (group != null && group.length() > MAX_NAME_LENGTH) {
+      throw ConsoleException.badRequest("group is too long.");
+    }
+  }
+
+  long rangeMs() {
+    Matcher parts = RANGE.matcher(range == null ? "1h" : range);
+    if (!parts.matches()) {
+      throw ConsoleException.badRequest(
+          "range must be a number of minutes, hours or days, such as 30m, 6h or 15d.");
+    }
+    TimeUnit unit =
+        switch (parts.group(2)) {
+          case "m" -> TimeUnit.MINUTES;
+          case "h" -> TimeUnit.HOURS;
+          default -> TimeUnit.DAYS;
+        };
+    return unit.toMillis(Long.parseLong(parts.group(1)));
+  }
+}

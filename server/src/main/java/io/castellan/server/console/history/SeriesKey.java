@@ -1,0 +1,43 @@
+package io.castellan.server.console.history;
+
+/**
+ * Identifies one time series.
+ *
+ * @param subject the topic, broker id or group that is measured; empty for the cluster
+ * @param topic the topic of a group's lag; otherwise empty
+ */
+record SeriesKey(Measure measure, String subject, String topic) {
+
+  /** What a series measures. The names are stored in the history files. */
+  enum Measure {
+    RECORDS_IN,
+    BYTES_IN,
+    SIZE,
+    BROKER_SIZE,
+    UNDER_REPLICATED_PARTITIONS,
+    OFFLINE_PARTITIONS,
+    LIVE_BROKERS,
+    LAG
+  }
+
+  static SeriesKey ofCluster(Measure measure) {
+    return of(measure, "");
+  }
+
+  static SeriesKey of(Measure measure, String subject) {
+    return new SeriesKey(measure, subject, "");
+  }
+
+  static SeriesKey ofLag(String group, String topic) {
+    return new SeriesKey(Measure.LAG, group, topic);
+  }
+
+  /** Combines the samples of an interval. A short outage must survive downsampling. */
+  float downsample(float min, float mean, float max) {
+    return switch (measure) {
+      case UNDER_REPLICATED_PARTITIONS, OFFLINE_PARTITIONS -> max;
+      case LIVE_BROKERS -> min;
+      default -> mean;
+    };
+  }
+}

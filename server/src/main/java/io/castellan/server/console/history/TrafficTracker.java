@@ -1,0 +1,96 @@
+package io.castellan.server.console.history;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Turns successive end offsets and sizes into each topic's incoming traffic. Not thread-safe. */
+final class TrafficTracker {
+  private Map<PartitionId, PartitionProgress> partitions = new HashMap<>();
+
+  /** The time of the previous sample, or -1. */
+  private long previousMs = -1;
+
+  /**
+   * Fetches the end offsets, and returns each topic's traffic since the previous call.
+   *
+   * @param onFailure receives the message for each broker that did not respond
+   */
+  Map<String, PartitionProgress.Rate> update(
+      KafkaClusterClient kafka,
+      long nowMs,
+      List<Metadata.Response.Topic> topics,
+      Map<PartitionId, Long> sizes,
+      Consumer<String> onFailure) {
+    Map<PartitionId, Long> endOffsets =
+        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, onFailure);
+    if (previousMs >= 0) {
+      trackNewPartitions(kafka, topics, endOffsets, sizes, onFailure);
+    }
+    Map<PartitionId, PartitionProgress> existing = new HashMap<>();
+    Map<String, PartitionProgress.Rate> rates = new HashMap<>();
+    for (Metadata.Response.Topic topic : topics) {
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        PartitionId id = new PartitionId(String.valueOf(topic.name()), partition.partitionIndex());
+        Long endOffset = endOffsets.get(id);
+        long size = sizes.getOrDefault(id, PartitionProgress.UNKNOWN_SIZE);
+        PartitionProgress progress = partitions.get(id);
+        PartitionProgress.Rate rate = PartitionProgress.Rate.UNKNOWN;
+        if (partition.leaderId() < 0) {
+          rate = PartitionProgress.Rate.ZERO;
+        } else if (endOffset != null && progress != null) {
+          rate = progress.advance(nowMs, endOffset, size);
+        } else if (endOffset != null) {
+          progress = new PartitionProgress(nowMs, endOffset, size);
+        }
+        if (progress != null) {
+          existing.put(id, progress);
+        }
+        rates.merge(id.topic(), rate, PartitionProgress.Rate::plus);
+      }
+    }
+    partitions = existing;
+    previousMs = nowMs;
+    return rates;
+  }
+
+  /**
+   * Finds where the partitions that the previous sample lacked stood at that time. Starting them at
+   * offset 0 would show a spike for an old partition that has only now become visible.
+   */
+  private void trackNewPartitions(
+      KafkaClusterClient kafka,
+      List<Metadata.Response.Topic> topics,
+      Map<PartitionId, Long> endOffsets,
+      Map<PartitionId, Long> sizes,
+      Consumer<String> onFailure) {
+    List<PartitionId> added =
+        endOffsets.keySet().stream().filter(id -> !partitions.containsKey(id)).toList();
+    Set<String> names = added.stream().map(PartitionId::topic).collect(Collectors.toSet());
+    Map<PartitionId, Long> earlierOffsets =
+        PartitionOffsetLookup.fetch(
+            kafka,
+            topics.stream().filter(topic -> names.contains(topic.name())).toList(),
+            previousMs,
+            onFailure);
+    for (PartitionId id : added) {
+      long offset = earlierOffsets.getOrDefault(id, Objects.requireNonNull(endOffsets.get(id)));
+      long size = offset == 0 ? 0 : sizes.getOrDefault(id, PartitionProgress.UNKNOWN_SIZE);
+      partitions.put(id, new PartitionProgress(previousMs, offset, size));
+    }
+  }
+
+  /** Returns the last known end offset, which an offline partition keeps, or -1. */
+  long endOffset(PartitionId partition) {
+    PartitionProgress progress = partitions.get(partition);
+    return progress == null ? -1 : progress.endOffset();
+  }
+}

@@ -1,0 +1,139 @@
+package io.castellan.server.console.history;
+
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.ResourcePermissions;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.history.SeriesKey.Measure;
+import io.castellan.server.console.web.ConsoleSession;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Chooses the series of a chart, and is the one place that applies the viewer's permissions to
+ * history. It requires what Kafka requires for the same figure: Describe on a topic for its
+ * offsets, on a group and the topic for lag, and on the cluster for sizes and totals.
+ */
+final class VisibleSeries {
+  private static final int MAX_LINES = 6;
+
+  /** How many of a topic's groups are checked for the viewer's permission. */
+  private static final int MAX_CANDIDATE_GROUPS = 200;
+
+  private VisibleSeries() {}
+
+  /**
+   * Fails unless the viewer may describe everything that the query names.
+   *
+   * @throws ConsoleException with status 403, or 404 for a topic that does not exist
+   */
+  static void authorize(ConsoleSession session, HistoryQuery query) {
+    KafkaClusterClient kafka = session.kafka();
+    if (query.topic() != null) {
+      kafka.topic(query.topic());
+    }
+    String group = query.group();
+    if (group != null && ResourcePermissions.describableGroups(kafka, List.of(group)).isEmpty()) {
+      throw ConsoleException.forbidden("This chart needs Describe permission on the group.");
+    }
+    boolean needsCluster =
+        switch (query.metric()) {
+          case LAG -> false;
+          case RECORDS_IN -> query.topic() == null;
+          default -> true;
+        };
+    if (needsCluster && !session.clusterPermissions().describe()) {
+      throw ConsoleException.forbidden("This chart needs Describe permission on the cluster.");
+    }
+  }
+
+  /** Returns the lines for a query that has passed {@link #authorize}. */
+  static List<SeriesSelection> select(
+      KafkaClusterClient kafka, HistoryStore store, HistoryQuery query) {
+    String topic = Objects.requireNonNullElse(query.topic(), "");
+    return switch (query.metric()) {
+      case RECORDS_IN ->
+          List.of(SeriesSelection.of("Records in", SeriesKey.of(Measure.RECORDS_IN, topic)));
+      case BYTES_IN ->
+          List.of(SeriesSelection.of("Bytes in", SeriesKey.of(Measure.BYTES_IN, topic)));
+      case SIZE ->
+          List.of(
+              SeriesSelection.of(
+                  "Size",
+                  query.broker() == null
+                      ? SeriesKey.of(Measure.SIZE, topic)
+                      : SeriesKey.of(Measure.BROKER_SIZE, query.broker().toString())));
+      case UNHEALTHY_PARTITIONS ->
+          List.of(
+              SeriesSelection.of(
+                  "Under-replicated", SeriesKey.ofCluster(Measure.UNDER_REPLICATED_PARTITIONS)),
+              SeriesSelection.of("Offline", SeriesKey.ofCluster(Measure.OFFLINE_PARTITIONS)));
+      case LIVE_BROKERS ->
+          List.of(SeriesSelection.of("Live brokers", SeriesKey.ofCluster(Measure.LIVE_BROKERS)));
+      case LAG -> {
+        if (query.group() == null) {
+          yield lagOfTopic(kafka, store, topic);
+        }
+        yield topic.isEmpty()
+            ? lagOfGroup(kafka, store, query.group())
+            : List.of(SeriesSelection.of(topic, SeriesKey.ofLag(query.group(), topic)));
+      }
+    };
+  }
+
+  /** Returns the total over the topics that the viewer may describe, and those that lag most. */
+  private static List<SeriesSelection> lagOfGroup(
+      KafkaClusterClient kafka, HistoryStore store, String group) {
+    Set<String> topics =
+        kafka.allMetadata().topics().stream()
+            .map(topic -> String.valueOf(topic.name()))
+            .collect(Collectors.toSet());
+    Predicate<SeriesKey> visible =
+        key ->
+            key.measure() == Measure.LAG
+                && key.subject().equals(group)
+                && topics.contains(key.topic());
+    List<SeriesSelection> lines = new ArrayList<>();
+    lines.add(new SeriesSelection("Total", SeriesKey.ofLag(group, ""), visible));
+    List<SeriesKey> largest = largestFirst(store, visible, MAX_LINES - 1);
+    if (largest.size() > 1) {
+      largest.stream()
+          .sorted(Comparator.comparing(SeriesKey::topic))
+          .forEachOrdered(key -> lines.add(SeriesSelection.of(key.topic(), key)));
+    }
+    return lines;
+  }
+
+  /** Returns the groups that lag most in a topic, of those that the viewer may describe. */
+  private static List<SeriesSelection> lagOfTopic(
+      KafkaClusterClient kafka, HistoryStore store, String topic) {
+    List<SeriesKey> candidates =
+        largestFirst(
+            store,
+            key -> key.measure() == Measure.LAG && key.topic().equals(topic),
+            MAX_CANDIDATE_GROUPS);
+    Set<String> groups =
+        ResourcePermissions.describableGroups(
+            kafka, candidates.stream().map(SeriesKey::subject).toList());
+    return candidates.stream()
+        .filter(key -> groups.contains(key.subject()))
+        .limit(MAX_LINES)
+        .sorted(Comparator.comparing(SeriesKey::subject))
+        .map(key -> SeriesSelection.of(key.subject(), key))
+        .toList();
+  }
+
+  private static List<SeriesKey> largestFirst(
+      HistoryStore store, Predicate<SeriesKey> filter, int limit) {
+    return store.latest(filter).entrySet().stream()
+        .sorted(Map.Entry.<SeriesKey, Float>comparingByValue().reversed())
+        .limit(limit)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+}

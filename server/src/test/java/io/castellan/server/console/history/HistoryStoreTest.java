@@ -1,0 +1,261 @@
+package io.castellan.server.console.history;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.ConsoleHistoryConfig;
+import io.castellan.server.console.history.SeriesKey.Measure;
+import io.castellan.server.derived.CopyOnWriteMap;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the storage of history with simulated time. */
+class HistoryStoreTest {
+  private static final long MINUTE = 60_000;
+  private static final long HOUR = 60 * MINUTE;
+  private static final long DAY = 24 * HOUR;
+  private static final long START = 20_000 * DAY;
+  private static final long INTERVAL = 30_000;
+  private static final long MAX_BYTES = 200_000_000;
+  private static final SeriesKey RATE = SeriesKey.of(Measure.RECORDS_IN, "orders");
+
+  @TempDir Path directory;
+
+  @Test
+  void samplesSurviveRestartsWithoutAnArchiveOnTheFirstDay() {
+    for (int hour = 0; hour < 3; hour++) {
+      try (HistoryStore store = open()) {
+        store.append(START + hour * HOUR, Map.of(RATE, (float) hour));
+      }
+    }
+    try (HistoryStore store = open()) {
+      assertEquals(List.of(0f, 1f, 2f), values(store, RATE, START + 3 * HOUR, 6 * HOUR));
+    }
+    assertFalse(Files.exists(archive()));
+  }
+
+  @Test
+  void downsamplingAveragesRatesAndKeepsShortOutages() {
+    SeriesKey offline = SeriesKey.ofCluster(Measure.OFFLINE_PARTITIONS);
+    SeriesKey brokers = SeriesKey.ofCluster(Measure.LIVE_BROKERS);
+    try (HistoryStore store = open()) {
+      store.append(START, Map.of(RATE, 10f, offline, 0f, brokers, 3f));
+      store.append(START + MINUTE, Map.of(RATE, 30f, offline, 5f, brokers, 2f));
+      store.append(START + 2 * MINUTE, Map.of(RATE, Float.NaN, offline, 0f, brokers, 3f));
+      store.append(START + DAY, Map.of());
+    }
+    try (HistoryStore store = open()) {
+      for (long range : List.of(2 * DAY, 15 * DAY)) {
+        assertEquals(List.of(20f), values(store, RATE, START + DAY, range));
+        assertEquals(List.of(5f), values(store, offline, START + DAY, range));
+        assertEquals(List.of(2f), values(store, brokers, START + DAY, range));
+      }
+    }
+  }
+
+  @Test
+  void expiredHistoryIsRemovedFromTheArchive() {
+    try (HistoryStore store = HistoryStore.open(config(directory, 2 * DAY, MAX_BYTES))) {
+      for (int day = 0; day <= 5; day++) {
+        store.append(START + day * DAY, Map.of(RATE, (float) day));
+      }
+    }
+    try (HistoryStore withLongerRetention = open()) {
+      assertEquals(
+          List.of(3f, 4f, 5f), values(withLongerRetention, RATE, START + 5 * DAY, 15 * DAY));
+    }
+  }
+
+  @Test
+  void corruptArchiveIsDeletedAndRecentSamplesRemain() throws Exception {
+    try (HistoryStore store = open()) {
+      store.append(START, Map.of(RATE, 1f));
+      store.append(START + DAY, Map.of(RATE, 2f));
+    }
+    flipLastBytes(archive(), 100);
+    try (HistoryStore store = open()) {
+      assertEquals(List.of(2f), values(store, RATE, START + DAY, 7 * DAY));
+      assertFalse(Files.exists(archive()));
+      store.append(START + 2 * DAY, Map.of(RATE, 3f));
+      assertEquals(List.of(2f, 3f), values(store, RATE, START + 2 * DAY, 7 * DAY));
+
+      Files.delete(archive());
+      assertEquals(List.of(3f), values(store, RATE, START + 2 * DAY, 7 * DAY));
+    }
+  }
+
+  @Test
+  void journalIsTruncatedAtTheFirstCorruptSample() throws Exception {
+    try (HistoryStore store = open()) {
+      store.append(START, Map.of(RATE, 1f));
+      store.append(START + MINUTE, Map.of(RATE, 2f));
+    }
+    flipLastBytes(directory.resolve(HistoryStore.JOURNAL_FILE), 1);
+    try (HistoryStore store = open()) {
+      store.append(START + 2 * MINUTE, Map.of(RATE, 3f));
+    }
+    try (HistoryStore store = open()) {
+      assertEquals(List.of(1f, 3f), values(store, RATE, START + 2 * MINUTE, HOUR));
+    }
+  }
+
+  @Test
+  void crashBeforeTheJournalIsClearedDuplicatesNothing() throws Exception {
+    Path journal = directory.resolve(HistoryStore.JOURNAL_FILE);
+    byte[] beforeArchiving;
+    try (HistoryStore store = open()) {
+      store.append(START, Map.of(RATE, 1f));
+      beforeArchiving = Files.readAllBytes(journal);
+      store.append(START + DAY, Map.of(RATE, 2f));
+    }
+    Files.write(journal, beforeArchiving);
+    try (HistoryStore store = open()) {
+      assertEquals(List.of(1f), values(store, RATE, START + DAY, 7 * DAY));
+      store.append(START + DAY, Map.of(RATE, 3f));
+      assertEquals(List.of(1f, 3f), values(store, RATE, START + DAY, 7 * DAY));
+    }
+  }
+
+  @Test
+  void failedArchivingKeepsOlderHistoryAndLaterSamples() throws Exception {
+    try (HistoryStore store = open()) {
+      store.append(START, Map.of(RATE, 1f));
+      store.append(START + DAY, Map.of(RATE, 2f));
+      Files.createDirectories(directory.resolve(HistoryStore.ARCHIVE_FILE + ".tmp/obstacle"));
+      store.append(START + 2 * DAY, Map.of(RATE, 3f));
+
+      assertEquals(List.of(1f, 3f), values(store, RATE, START + 2 * DAY, 7 * DAY));
+    }
+  }
+
+  @Test
+  void secondStoreInTheSameDirectoryKeepsItsHistoryInMemory() {
+    try (HistoryStore first = open();
+        HistoryStore second = open()) {
+      first.append(START, Map.of(RATE, 1f));
+      second.append(START, Map.of(RATE, 8f));
+      second.append(START + DAY, Map.of(RATE, 9f));
+      assertEquals(List.of(8f, 9f), values(second, RATE, START + DAY, 7 * DAY));
+    }
+    try (HistoryStore store = open()) {
+      assertEquals(List.of(1f), values(store, RATE, START + DAY, 7 * DAY));
+    }
+  }
+
+  @Test
+  void seriesBeyondTheLimitAreDroppedUntilTheNextHour() {
+    Map<SeriesKey, Float> tooMany = randomSample(7_000, new Random(1));
+    tooMany.put(RATE, 1f);
+    try (HistoryStore store = open()) {
+      store.append(START, tooMany);
+      assertTrue(store.dropsSeries());
+      assertEquals(20_000, store.latest(key -> true).size());
+
+      store.append(START + HOUR, Map.of(RATE, 2f));
+      assertEquals(List.of(2f), values(store, RATE, START + HOUR, 6 * HOUR));
+    }
+  }
+
+  @Test
+  void archiveOverItsSizeLimitLosesTheOldestHistory() throws Exception {
+    HistoryArchive archive = new HistoryArchive(CopyOnWriteMap.inMemory(), 15 * DAY);
+    for (int day = 0; day < 10; day++) {
+      SampleTable samples = new SampleTable();
+      samples.append(START + day * DAY, Map.of(RATE, (float) day), 1);
+      archive.add(samples, START + (day + 1) * DAY, 2_000);
+    }
+
+    SampleTable kept =
+        archive.read(
+            List.of(SeriesSelection.of("", RATE)), HistoryTier.HALF_HOUR, START, START + 10 * DAY);
+    assertTrue(kept.get(0, RATE) > 0);
+    assertEquals(9f, kept.get(kept.rowCount() - 1, RATE));
+  }
+
+  @Test
+  void timeWithoutSamplesBecomesGapInTheChart() {
+    SampleTable table = new SampleTable();
+    for (long time : List.of(0L, INTERVAL + 900, HOUR)) {
+      table.append(START + time, Map.of(RATE, 1f), 1);
+    }
+
+    SampleTable chart = HistoryChart.withGaps(table, 2 * INTERVAL);
+    assertEquals(List.of(1f, 1f, Float.NaN, 1f), column(chart, RATE));
+  }
+
+  /** Random values do not compress, and a topic per partition gives the most series. */
+  @Test
+  @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+  void fifteenDaysOfThousandTopicsStayUnder200Megabytes() throws Exception {
+    Random random = new Random(1);
+    Map<SeriesKey, Float> sample = randomSample(1_000, random);
+    long end = START + 15 * DAY;
+    try (HistoryStore store = open()) {
+      for (long time = START; time <= end; time += INTERVAL) {
+        sample.replaceAll((key, value) -> random.nextFloat() * 1e6f);
+        store.append(time, sample);
+      }
+      for (SeriesKey key : List.copyOf(sample.keySet()).subList(0, 100)) {
+        assertEquals(15 * 24 + 1, values(store, key, end, 15 * DAY).size());
+      }
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      long bytes = files.mapToLong(file -> file.toFile().length()).sum();
+      System.out.println("History of 15 days and 1,000 topics bytes=" + bytes);
+      assertTrue(2 * bytes < 200_000_000, "two copies exist while the archive is replaced");
+    }
+  }
+
+  private static Map<SeriesKey, Float> randomSample(int topics, Random random) {
+    Map<SeriesKey, Float> sample = new LinkedHashMap<>();
+    for (int topic = 0; topic < topics; topic++) {
+      for (Measure measure : List.of(Measure.RECORDS_IN, Measure.BYTES_IN, Measure.SIZE)) {
+        sample.put(SeriesKey.of(measure, "topic-" + topic), random.nextFloat());
+      }
+    }
+    return sample;
+  }
+
+  private HistoryStore open() {
+    return HistoryStore.open(config(directory, 15 * DAY, MAX_BYTES));
+  }
+
+  private static ConsoleHistoryConfig config(Path directory, long retentionMs, long maxBytes) {
+    return new ConsoleHistoryConfig(true, INTERVAL, retentionMs, directory, false, maxBytes);
+  }
+
+  private Path archive() {
+    return directory.resolve(HistoryStore.ARCHIVE_FILE);
+  }
+
+  /** Returns the values that a chart of the range would show. */
+  private static List<Float> values(HistoryStore store, SeriesKey key, long nowMs, long rangeMs) {
+    SampleTable table =
+        store.read(
+            List.of(SeriesSelection.of("", key)), nowMs, rangeMs, HistoryChart.stepMs(rangeMs));
+    return column(table, key).stream().filter(value -> !value.isNaN()).toList();
+  }
+
+  private static List<Float> column(SampleTable table, SeriesKey key) {
+    return IntStream.range(0, table.rowCount()).mapToObj(row -> table.get(row, key)).toList();
+  }
+
+  private static void flipLastBytes(Path file, int count) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    for (int i = bytes.length - count; i < bytes.length; i++) {
+      bytes[i] = (byte) ~bytes[i];
+    }
+    Files.write(file, bytes);
+  }
+}
