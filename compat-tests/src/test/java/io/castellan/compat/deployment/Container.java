@@ -53,8 +53,10 @@ final class Container {
             .start();
     network.register(this);
     // Until then, exec() would run its command in this machine's root directory.
-    await(
-        "the root directory to change", () -> Files.exists(root().resolve("opt/castellan/docker")));
+    Await.until(
+        "the root directory to change",
+        TIMEOUT,
+        () -> !unshare.isAlive() || Files.exists(root().resolve("opt/castellan/docker")));
   }
 
   /** Returns a command that runs in the container, as with {@code docker exec}. */
@@ -72,7 +74,13 @@ final class Container {
   }
 
   void awaitHealthy() {
-    await("the health check to pass", healthCheck()::succeeds);
+    awaitProbe(healthCheck());
+  }
+
+  /** Reading the log first is far cheaper than running the probe throughout the startup. */
+  void awaitProbe(Command probe) {
+    await("the server to start", () -> log().contains("Castellan is ready"));
+    await("the probe to pass", probe::succeeds);
   }
 
   /** Waits for a condition, and fails with the container's log on timeout or if it exits. */

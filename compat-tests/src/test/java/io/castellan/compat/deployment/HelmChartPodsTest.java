@@ -164,6 +164,44 @@ class HelmChartPodsTest {
     }
   }
 
+  @Test
+  void scramUserCreatedAtRunTimeCanLogIn() throws Exception {
+    writeSecret("users", "admin", "admin-secret");
+    SimulatedStatefulSet set =
+        install("{replicaCount: 1, sasl: {enabled: true, existingSecret: users}}");
+    Container pod = set.start(0);
+    set.awaitReady(0);
+    Files.writeString(
+        pod.root().resolve("tmp/admin.properties"),
+        """
+        security.protocol=SASL_PLAINTEXT
+        sasl.mechanism=PLAIN
+        sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
+        username="admin" password="admin-secret";
+        """);
+
+    pod.exec("kafka-configs.sh", "--bootstrap-server", "localhost:9092", "--alter")
+        .with("--command-config", "/tmp/admin.properties", "--user", "bob")
+        .with("--add-config", "SCRAM-SHA-512=[password=bob-secret]")
+        .output();
+
+    Kcat.of(network, "castellan-0:9092")
+        .with("security.protocol=SASL_PLAINTEXT", "sasl.mechanism=SCRAM-SHA-512")
+        .with("sasl.username=bob", "sasl.password=bob-secret")
+        .produce("a");
+  }
+
+  @Test
+  void keyThatDoesNotMatchTheCertificateStopsThePod() throws Exception {
+    createCertificate();
+    writeSecret("certificate", "tls.key", Command.of("openssl", "genrsa").output());
+
+    Container pod = install("tls: {enabled: true, existingSecret: certificate}").start(0);
+
+    assertEquals(2, pod.awaitExit());
+    assertTrue(pod.log().contains("is not the unencrypted PEM key of tls.crt"), pod.log());
+  }
+
   private static Command.Result listTopicsInZooKeeper(Container pod, String options) {
     String tls =
         "-Dzookeeper.client.secure=true"

@@ -77,7 +77,7 @@ final class SimulatedStatefulSet {
 
   void awaitReady(int... ordinals) {
     for (int ordinal : ordinals) {
-      pod(ordinal).await("the readiness probe", probe(ordinal, "readinessProbe")::succeeds);
+      pod(ordinal).awaitProbe(probe(ordinal, "readinessProbe"));
     }
   }
 
