@@ -120,7 +120,8 @@ class HelmChartPodsTest {
     Container stranger = set.start(2);
 
     stranger.await(
-        "a failed login", () -> stranger.log().matches("(?si).*WARN[^\n]*authenticat.*"));
+        "the other pods to reject it",
+        () -> set.pod(0).log().contains("Rejected an unauthenticated quorum peer"));
     assertFalse(set.probe(2, "readinessProbe").succeeds());
   }
 
