@@ -41,18 +41,20 @@ final class PartitionProgress {
     double seconds = nowMs > timeMs ? (nowMs - timeMs) / 1000.0 : Double.NaN;
     // The end offset falls after a truncation, or when the topic was deleted and created again.
     long records = Math.max(0, newEndOffset - endOffset);
-    boolean sizesKnown = sizeBytes != UNKNOWN_SIZE && newSizeBytes != UNKNOWN_SIZE;
-    boolean grew = sizesKnown && newSizeBytes > sizeBytes;
-    if (grew && records > 0) {
-      bytesPerRecord = (newSizeBytes - sizeBytes) / (double) records;
-    }
-    // Growth without new records is ahead of the high watermark, and counts in the next sample.
-    if (!grew || records > 0) {
-      sizeBytes = newSizeBytes;
-    }
     timeMs = nowMs;
     endOffset = newEndOffset;
-    return new Rate(
-        records / seconds, sizesKnown ? records * bytesPerRecord / seconds : Double.NaN);
+    return new Rate(records / seconds, bytesAppended(records, newSizeBytes) / seconds);
+  }
+
+  private double bytesAppended(long records, long newSizeBytes) {
+    if (newSizeBytes == UNKNOWN_SIZE) {
+      return Double.NaN;
+    }
+    double growth = sizeBytes == UNKNOWN_SIZE ? Double.NaN : (double) (newSizeBytes - sizeBytes);
+    sizeBytes = newSizeBytes;
+    if (growth > 0 && records > 0) {
+      bytesPerRecord = growth / (double) records;
+    }
+    return growth < 0 ? (double) records * bytesPerRecord : growth;
   }
 }

@@ -16,9 +16,9 @@ class PartitionProgressTest {
   }
 
   @Test
-  void bytesAheadOfTheHighWatermarkCountWithTheirRecords() {
-    assertEquals(Rate.ZERO, partition.advance(1_000, 100, 10_700));
-    assertEquals(new Rate(7, 700), partition.advance(2_000, 107, 10_700));
+  void bytesAheadOfTheHighWatermarkCountOnce() {
+    assertEquals(new Rate(0, 700), partition.advance(1_000, 100, 10_700));
+    assertEquals(new Rate(7, 0), partition.advance(2_000, 107, 10_700));
   }
 
   @Test
