@@ -74,8 +74,8 @@ final class ConnectionAdmissionHandler extends ChannelInboundHandlerAdapter {
     rejected++;
     if (mayWarn(ctx)) {
       log.warn(
-          "Rejecting new connections, because the remaining file descriptors are reserved for the"
-              + " disk and the cluster. Look for a client that leaks connections, or raise the open"
+          "Rejecting new connections, because the remaining file descriptors are reserved for"
+              + " data files and connections between servers. Look for a client that leaks connections, or raise the open"
               + " file limit (ulimit -n, LimitNOFILE) listener={} peer={} listenerConnections={}"
               + " allConnections={} openFileLimit={} rejected={}",
           ctx.channel().localAddress(),

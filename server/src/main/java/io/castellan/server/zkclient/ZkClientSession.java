@@ -273,10 +273,10 @@ final class ZkClientSession {
     everEstablished = true;
     source.establish(timeoutMs, settings.identities(), watches.requests(lastZxid));
     log.info(
-        "ZooKeeper session {} server={} session=0x{} timeoutMs={}",
-        isNew ? "established" : "re-established",
+        "Connected to ZooKeeper server={} session=0x{} newSession={} timeoutMs={}",
         source.peer(),
         Long.toHexString(sessionId),
+        isNew,
         timeoutMs);
     ZkSessionCredentials credentials = new ZkSessionCredentials(sessionId, password);
     executor.execute(() -> listener.onConnected(credentials));
