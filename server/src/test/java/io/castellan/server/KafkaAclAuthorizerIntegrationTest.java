@@ -32,7 +32,9 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownServerException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -104,6 +106,25 @@ class KafkaAclAuthorizerIntegrationTest {
         Set.of("secret", "later", "own"),
         Set.copyOf(other.getChildren("/acls/kafka-acl/Topic", false)));
     assertEquals(null, zk.exists("/kafka-acl/Topic/own", false));
+  }
+
+  @Test
+  void aclThatCannotBeStoredAsZnodeIsRejectedInsteadOfRetriedForever() throws Exception {
+    Admin admin = broker(Map.of());
+    assertInstanceOf(InvalidRequestException.class, failureOfCreatingGroupAcl(admin, "team/app"));
+
+    zk.delete("/kafka-acl/Group", -1);
+    assertInstanceOf(UnknownServerException.class, failureOfCreatingGroupAcl(admin, "app"));
+  }
+
+  private static Throwable failureOfCreatingGroupAcl(Admin admin, String group) {
+    AclBinding acl =
+        new AclBinding(
+            new ResourcePattern(ResourceType.GROUP, group, PatternType.LITERAL),
+            new AccessControlEntry("User:alice", "*", AclOperation.READ, AclPermissionType.ALLOW));
+    return Objects.requireNonNull(
+        assertThrows(ExecutionException.class, () -> admin.createAcls(List.of(acl)).all().get())
+            .getCause());
   }
 
   @Test

@@ -122,6 +122,12 @@ public final class CreateAclsHandler
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
     }
+    if (creation.resourceName().contains("/")) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST,
+          "The resource name of an ACL cannot contain a slash, because it is stored as the name of a"
+              + " znode. Use a prefixed pattern that ends before the slash.");
+    }
     return new ResourcePattern(type, creation.resourceName(), patternType == PREFIXED);
   }
 

@@ -455,7 +455,16 @@ public final class KafkaAclStore {
                 path,
                 ResourceAclZnode.encode(after),
                 CreateMode.PERSISTENT,
-                created -> outcome.accept(created.error()));
+                created -> {
+                  if (created.error() == KeeperError.NO_NODE) {
+                    log.error(
+                        "Cannot store ACLs because the parent znode is missing. Create it, or restart the broker path={}",
+                        path);
+                    done.accept(ErrorCode.UNKNOWN_SERVER_ERROR);
+                  } else {
+                    outcome.accept(created.error());
+                  }
+                });
           } else if (after.isEmpty()) {
             znodes.delete(path, result.get().stat().version(), outcome);
           } else {
