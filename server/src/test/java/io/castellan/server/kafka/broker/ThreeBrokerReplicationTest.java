@@ -261,4 +261,24 @@ class ThreeBrokerReplicationTest {
     assertEquals(groups * ThreeBrokerTestCluster.PARTITIONS, lags.size(), lags::toString);
     assertTrue(lags.stream().allMatch(line -> line.endsWith(" 4.0")), lags::toString);
   }
+
+  @Test
+  void reportsReplicationTrafficAndIsrHealth() throws Exception {
+    String topics = "kafka_server_brokertopicmetrics_";
+    try (Admin admin = cluster.admin();
+        KafkaProducer<Integer, Integer> producer = cluster.producer()) {
+      admin.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(0, 1, 2))))).all().get();
+      producer.send(new ProducerRecord<>("t", 1)).get();
+    }
+    double replicaBytes = cluster.metricSum("kafka_log_log_size") / 3;
+    assertTrue(replicaBytes > 0);
+    assertEquals(2 * replicaBytes, cluster.metricSum(topics + "replicationbytesin_total"));
+    assertEquals(2 * replicaBytes, cluster.metricSum(topics + "replicationbytesout_total"));
+    assertEquals(0, cluster.metricSum(topics + "bytesout_total"));
+    assertEquals(0, cluster.metricSum("kafka_cluster_partition_atminisr"));
+
+    cluster.stop(2);
+    ThreeBrokerTestCluster.await(() -> cluster.metricSum("kafka_cluster_partition_atminisr") == 1);
+    assertEquals(1, cluster.metricSum("kafka_server_replicamanager_underreplicatedpartitions"));
+  }
 }

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import java.io.IOException;
@@ -116,6 +118,16 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     return ports.values().stream()
         .map(port -> "127.0.0.1:" + port)
         .collect(Collectors.joining(","));
+  }
+
+  /** Returns the sum of a Prometheus metric's series over all running brokers. */
+  double metricSum(String name) {
+    return PrometheusExposition.samples(
+            brokers.values().stream().map(KafkaBroker::metrics).toList())
+        .stream()
+        .filter(sample -> sample.name().equals(name))
+        .mapToDouble(PrometheusSample::value)
+        .sum();
   }
 
   Admin admin() {

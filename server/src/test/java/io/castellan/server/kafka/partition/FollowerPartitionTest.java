@@ -83,6 +83,27 @@ class FollowerPartitionTest {
     }
   }
 
+  @Test
+  void followerCountsAsFailedFromInvalidRecordsUntilTheNextValidFetch() throws Exception {
+    BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers), Runnable::run)) {
+      assertEquals(ErrorCode.NONE, follow(broker));
+      ReplicaFetcherPartitionProxy follower = followers.take();
+      runStep(follower::resume);
+      assertFalse(broker.find(ORDERS).hasReplicationFailed());
+
+      ByteBuf records = Unpooled.buffer();
+      new RecordBatchBuilder(records).append(1000, null, new byte[] {1}).finish();
+      ByteBuf corrupt = records.copy().setByte(records.writerIndex() - 2, 2);
+      runStep(callback -> follower.onFetched(corrupt, 1, 0, callback));
+      assertTrue(broker.find(ORDERS).hasReplicationFailed());
+
+      runStep(callback -> follower.onFetched(records, 1, 0, callback));
+      assertFalse(broker.find(ORDERS).hasReplicationFailed());
+    }
+  }
+
   /**
    * A replica fetcher looks for partitions that it should drop only after it is notified that one
    * has stopped following.
