@@ -7,7 +7,7 @@
 @param ZooKeeperRoutes.ZnodePath input
 @param ZooKeeperRoutes.Identity model
 @template.layout(page = page, title = "Create znode", content = @`
-  <header class="page-header"><div><a class="breadcrumb wrap" href="${ZnodePage.url(input.path())}">${input.path().equals("/") ? "ZooKeeper" : input.path()}</a><h1>Create znode</h1></div></header>
+  <header class="page-header"><div><a class="breadcrumb" href="${ZnodePage.url(input.path())}">ZooKeeper</a><h1>Create znode</h1></div></header>
   <section class="card padded narrow">
     @if(page.isReadOnly())<p>The console is read-only.</p>@endif
     @template.components.actionForm(page = page, action = "/zookeeper/znodes", content = @`

@@ -5,7 +5,7 @@
 @param PageContext page
 @param ZnodeEditForm model
 @template.layout(page = page, title = "Edit " + model.path(), content = @`
-  <header class="page-header"><div><a class="breadcrumb wrap" href="${ZnodePage.url(model.path())}">${model.path()}</a><h1>Edit data</h1></div></header>
+  <header class="page-header"><div><a class="breadcrumb" href="${ZnodePage.url(model.path())}">ZooKeeper</a><h1>Edit ${model.path()}</h1></div></header>
   <section class="card padded">
     @if(page.isReadOnly())<p>The console is read-only.</p>@endif
     @template.components.actionForm(page = page, action = "/zookeeper/data", method = "PUT", content = @`

@@ -11,7 +11,7 @@
   @template.zookeeper.commandTable(page = page, noun = "sessions", command = "cons", disabled = model.disabled(), search = input.search(), rows = model.connections(), content = @`
     <thead>
     <tr>
-      <th scope="col">Session</th><th scope="col">Client and server</th><th scope="col">Connected</th><th scope="col" class="numeric">Timeout</th><th scope="col">Last request</th>
+      <th scope="col">Session</th><th scope="col">Client and server</th><th scope="col">Connected</th><th scope="col">Last request</th>
       <th scope="col" class="numeric">Received / sent</th><th scope="col" class="numeric">Queued</th><th scope="col" class="numeric">Latency avg / max</th>
     </tr>
     </thead>
@@ -27,8 +27,7 @@
           @endif
         </th>
         <td><div>${row.client()}</div><small>to ${row.server()}</small></td>
-        <td>${time(row.establishedMs())}</td>
-        <td class="numeric">${duration(row.timeoutMs())}</td>
+        <td><div>${time(row.establishedMs())}</div>@if(row.timeoutMs() != null)<small>session timeout ${duration(row.timeoutMs())}</small>@endif</td>
         <td class="mono">${row.lastOperation()}</td>
         <td class="numeric">${number(row.received())} / ${number(row.sent())}</td>
         <td class="numeric">${number(row.queued())}</td>

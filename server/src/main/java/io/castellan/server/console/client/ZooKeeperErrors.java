@@ -21,7 +21,9 @@ final class ZooKeeperErrors {
               failed + "the ACL does not allow it. Enter ZooKeeper credentials that it names.");
       // Not 401, which would end the user's console session.
       case AUTH_FAILED ->
-          ConsoleException.forbidden("ZooKeeper did not accept this user name and password.");
+          ConsoleException.forbidden(
+              "ZooKeeper did not accept this user name and password. For SASL, the server must also"
+                  + " offer DIGEST-MD5, which zookeeper.fips-mode turns off.");
       case SESSION_CLOSED_REQUIRE_SASL_AUTH ->
           ConsoleException.forbidden(
               failed + "the server requires authentication. Enter ZooKeeper credentials.");
@@ -46,8 +48,8 @@ final class ZooKeeperErrors {
       case CONNECTION_LOSS, SESSION_EXPIRED ->
           ConsoleException.unavailable(
               failed
-                  + "the connection to ZooKeeper was lost. A change may have been applied, so"
-                  + " reload before you try again.");
+                  + "there is no connection to ZooKeeper. Check that it is running and has"
+                  + " a quorum. If this was a change, it may still have been applied.");
       default -> ConsoleException.unavailable(failed + "ZooKeeper returned " + error + ".");
     };
   }
