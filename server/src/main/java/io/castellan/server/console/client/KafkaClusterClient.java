@@ -1,5 +1,6 @@
 package io.castellan.server.console.client;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
@@ -21,8 +22,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking client of a whole Kafka cluster, with one identity and one connection per broker.
- * Thread-safe. A failure is thrown as a {@link ConsoleException}.
+ * A blocking client of a whole Kafka cluster, with one identity and at most two connections per
+ * broker. Thread-safe. A failure is thrown as a {@link ConsoleException}.
  *
  * <p>A broker handles the requests of a connection in order, and all users without a login share
  * one client. A request must therefore not make the broker wait, as a Fetch with a wait time does.
@@ -36,10 +37,17 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   private final Supplier<List<HostPort>> bootstrapServers;
   private final Function<HostPort, InterBrokerClient> newClient;
-  private final Map<HostPort, NegotiatingBrokerConnection> connections = new ConcurrentHashMap<>();
+  private final Map<ConnectionKey, NegotiatingBrokerConnection> connections =
+      new ConcurrentHashMap<>();
   private volatile Map<Integer, HostPort> brokers = Map.of();
   private volatile @Nullable HostPort lastResponder;
   private volatile boolean closed;
+
+  /**
+   * Fetch requests have their own connection. A large response or a fetch quota would otherwise
+   * delay all other requests, and a response above the size limit closes the connection.
+   */
+  private record ConnectionKey(HostPort address, boolean forFetch) {}
 
   KafkaClusterClient(
       Supplier<List<HostPort>> bootstrapServers, Function<HostPort, InterBrokerClient> newClient) {
@@ -91,9 +99,9 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   private void closeUnusedConnections() {
     Set<HostPort> used = candidates();
-    for (HostPort address : List.copyOf(connections.keySet())) {
+    for (ConnectionKey key : List.copyOf(connections.keySet())) {
       NegotiatingBrokerConnection unused =
-          used.contains(address) ? null : connections.remove(address);
+          used.contains(key.address()) ? null : connections.remove(key);
       if (unused != null) {
         unused.close();
       }
@@ -105,7 +113,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     ConsoleException failure = null;
     for (HostPort address : candidates()) {
       try {
-        T result = await(connection(address).send(call));
+        T result = await(connection(address, call).send(call));
         lastResponder = address;
         return result;
       } catch (ConsoleException e) {
@@ -178,7 +186,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     return address == null
         ? CompletableFuture.failedFuture(
             ConsoleException.unavailable("Broker " + brokerId + " is not running."))
-        : connection(address).send(call);
+        : connection(address, call).send(call);
   }
 
   /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
@@ -193,10 +201,11 @@ public final class KafkaClusterClient implements AutoCloseable {
     }
   }
 
-  private NegotiatingBrokerConnection connection(HostPort address) {
+  private NegotiatingBrokerConnection connection(HostPort address, KafkaCall<?, ?> call) {
     NegotiatingBrokerConnection connection =
         connections.computeIfAbsent(
-            address, key -> new NegotiatingBrokerConnection(newClient.apply(key)));
+            new ConnectionKey(address, call.api() == ApiKey.FETCH),
+            key -> new NegotiatingBrokerConnection(newClient.apply(address)));
     if (closed) {
       connection.close(); // The session ended while this request was being handled.
     }
