@@ -1,0 +1,131 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.kafka.protocol.record.EntryReader;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.Record;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.console.common.DisplayFormat;
+import io.netty.buffer.ByteBuf;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+
+/** Decompresses the batches of one partition and copies the records that match a scan's filter. */
+final class BatchDecoder {
+  private final int partition;
+  private final ScanOptions options;
+  private final ScanBudget budget;
+
+  /**
+   * The matches of one batch, in the order of the scan.
+   *
+   * @param complete false if the batch may have further matches after these
+   */
+  record Matches(Collection<ScannedRecord> records, boolean complete) {}
+
+  BatchDecoder(int partition, ScanOptions options, ScanBudget budget) {
+    this.partition = partition;
+    this.options = options;
+    this.budget = budget;
+  }
+
+  /**
+   * Returns up to {@code maxRecords} matches with offsets from {@code from} to before {@code to}.
+   */
+  Matches decode(FetchedBatch batch, long from, long to, int maxRecords) {
+    Collector matches = new Collector(maxRecords);
+    if (batch.control()
+        || (batch.transaction() == TransactionStatus.ABORTED && !options.uncommitted())) {
+      return matches.result();
+    }
+    long nextOffset = Math.max(from, batch.firstOffset());
+    long lastOffset = Math.min(to - 1, batch.lastOffset());
+    String problem = batch.problem();
+    ByteBuf content = batch.content();
+    if (content != null) {
+      long expandedBytes = 0;
+      try (EntryReader reader = new EntryReader(ScanBudget.MAX_RECORD_BYTES)) {
+        Records entry = new Records().wrap(content);
+        entry.next();
+        entry.ensureValid();
+        ScannedRecord.BatchAttributes attributes = attributes(entry, batch.transaction());
+        reader.open(entry);
+        while (problem == null
+            && nextOffset <= lastOffset
+            && matches.wantsMore()
+            && reader.next()) {
+          Record record = reader.record();
+          long offset = record.offset();
+          if (offset >= nextOffset && offset <= lastOffset && options.filter().matches(record)) {
+            matches.add(
+                ScannedRecord.copyOf(partition, record, attributes, options.maxFieldBytes()));
+          }
+          nextOffset = Math.max(nextOffset, offset + 1);
+          expandedBytes += record.sizeInBytes();
+          if (expandedBytes > ScanBudget.MAX_SCANNED_BYTES) {
+            problem =
+                "The batch expands to more than the "
+                    + DisplayFormat.bytes((long) ScanBudget.MAX_SCANNED_BYTES)
+                    + " that the console reads. Use a Kafka consumer to read it.";
+          }
+        }
+      } catch (InvalidRecordException e) {
+        problem =
+            "The batch is corrupt, or has a record that is too large for the console: "
+                + e.getMessage();
+      }
+      budget.addScanned(expandedBytes);
+    }
+    if (problem != null && nextOffset <= lastOffset && matches.wantsMore()) {
+      matches.add(ScannedRecord.unreadable(partition, nextOffset, lastOffset, problem));
+    }
+    return matches.result();
+  }
+
+  private static ScannedRecord.BatchAttributes attributes(
+      Records entry, TransactionStatus transaction) {
+    return entry.magic() == RecordBatch.MAGIC
+        ? new ScannedRecord.BatchAttributes(
+            transaction, entry.batch().timestampType(), entry.batch().compression())
+        : new ScannedRecord.BatchAttributes(
+            transaction, entry.legacy().timestampType(), entry.legacy().compression());
+  }
+
+  /** Keeps the first matches of a batch, or the last ones if the scan runs backward. */
+  private final class Collector {
+    private final Deque<ScannedRecord> records = new ArrayDeque<>();
+    private final int maxRecords;
+    private long bytes;
+    private boolean complete = true;
+
+    Collector(int maxRecords) {
+      this.maxRecords = maxRecords;
+    }
+
+    /** A batch can only be read forward, so a backward scan has to read all of it. */
+    boolean wantsMore() {
+      return options.newestFirst() || complete;
+    }
+
+    void add(ScannedRecord record) {
+      bytes += record.retainedBytes();
+      if (options.newestFirst()) {
+        records.addFirst(record);
+        while (records.size() > maxRecords
+            || (records.size() > 1 && bytes > ScanBudget.MAX_RETAINED_BYTES)) {
+          bytes -= records.removeLast().retainedBytes();
+          complete = false;
+        }
+      } else {
+        records.addLast(record);
+        complete = records.size() < maxRecords && bytes < ScanBudget.MAX_RETAINED_BYTES;
+      }
+    }
+
+    Matches result() {
+      budget.addRetained(bytes);
+      return new Matches(records, complete);
+    }
+  }
+}

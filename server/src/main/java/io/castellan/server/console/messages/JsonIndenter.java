@@ -1,0 +1,66 @@
+package io.castellan.server.console.messages;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Indents JSON by changing only whitespace, so numbers, escapes and repeated names stay as they
+ * are.
+ */
+final class JsonIndenter {
+  private static final JsonFactory JSON =
+      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+
+  private JsonIndenter() {}
+
+  /** Returns the indented text, or null if it is not JSON or deep nesting makes it far longer. */
+  static @Nullable String indent(String json) {
+    if (!isJson(json)) {
+      return null;
+    }
+    int maxLength = 4 * json.length() + 4_096;
+    StringBuilder out = new StringBuilder();
+    int depth = 0;
+    boolean inString = false;
+    boolean escaped = false;
+    boolean justOpened = false;
+    for (int i = 0; i < json.length() && out.length() <= maxLength; i++) {
+      char c = json.charAt(i);
+      if (inString) {
+        out.append(c);
+        inString = escaped || c != '"';
+        escaped = !escaped && c == '\\';
+      } else if (c > ' ') {
+        boolean closes = c == '}' || c == ']';
+        depth -= closes ? 1 : 0;
+        if (closes != justOpened) { // An empty object or array stays on one line.
+          out.append('\n').append("  ".repeat(depth));
+        }
+        out.append(c);
+        justOpened = c == '{' || c == '[';
+        depth += justOpened ? 1 : 0;
+        inString = c == '"';
+        if (c == ',') {
+          out.append('\n').append("  ".repeat(depth));
+        } else if (c == ':') {
+          out.append(' ');
+        }
+      }
+    }
+    return out.length() > maxLength ? null : out.toString();
+  }
+
+  private static boolean isJson(String text) {
+    try (JsonParser parser = JSON.createParser(text)) {
+      if (parser.nextToken() == null) {
+        return false;
+      }
+      parser.skipChildren();
+      return parser.nextToken() == null;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.server.console.web.ConsoleSession;
+import io.castellan.server.console.web.Description;
+import java.util.List;
+import java.util.Objects;
+
+/** The records that one request has found, with the first bytes of each key and value. */
+public record MessagePage(
+    List<Message> messages,
+    @Description("The maximum number of records in this response") int limit,
+    @Description("The number of partitions of the topic") int partitions,
+    @Description("Whether some partitions were not read yet, so that the order is approximate")
+        boolean approximateOrder,
+    ScanProgress progress,
+    @Description("Where the next request continues") String cursor,
+    List<String> warnings) {
+
+  private static final int DEFAULT_LIMIT = 50;
+  private static final int MAX_LIMIT = 500;
+  private static final int PREVIEW_BYTES = 2_048;
+
+  static MessagePage fetch(TopicReader reader, ConsoleSession session, MessageQuery query) {
+    int limit = query.limitOr(DEFAULT_LIMIT, MAX_LIMIT);
+    TopicReader.Step step = reader.read(session.kafka(), query, limit, PREVIEW_BYTES);
+    ContentView view = Objects.requireNonNullElse(query.view(), ContentView.AUTO);
+    return new MessagePage(
+        step.scan().records().stream().map(record -> Message.of(record, view)).toList(),
+        limit,
+        step.partitionCount(),
+        !step.scan().sawAllPartitions(),
+        step.progress(),
+        step.cursor(),
+        step.warnings());
+  }
+}

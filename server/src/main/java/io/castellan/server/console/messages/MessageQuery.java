@@ -1,0 +1,146 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.Urls;
+import io.castellan.server.console.web.Description;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Which records of a topic to read. */
+public record MessageQuery(
+    String topic,
+    @Description("The default is all partitions") @Nullable Integer partition,
+    @Description("The default is OFFSET or TIME if that parameter is given, and otherwise NEWEST")
+        @Nullable Start from,
+    @Nullable Long offset,
+    @Description("ISO 8601, in UTC unless it has an offset, or milliseconds since the epoch")
+        @Nullable String time,
+    @Description("A substring of the key") @Nullable String key,
+    @Description("A substring of the value") @Nullable String value,
+    @Description("A substring of a header, written as name=value") @Nullable String header,
+    @Description("Include the records of aborted and open transactions") boolean uncommitted,
+    @Nullable ContentView view,
+    @Description("The maximum number of records in the response") @Nullable Integer limit,
+    @Description("From the previous response; repeat the other parameters with it")
+        @Nullable String cursor) {
+
+  private static final int MAX_FILTER_CHARS = 200;
+
+  /** The end of the year 9999. */
+  private static final long MAX_TIME_MS = 253_402_300_799_999L;
+
+  /** Where reading starts. */
+  public enum Start {
+    /** At the end, reading backward. */
+    NEWEST,
+    OLDEST,
+    OFFSET,
+    TIME,
+    /** Like {@link #NEWEST}, but the cursor leads to the records that arrive afterwards. */
+    LIVE
+  }
+
+  /** Rejects invalid parameters. */
+  public MessageQuery {
+    if (from == Start.OFFSET && offset == null) {
+      throw ConsoleException.badRequest("offset is required to read from an offset.");
+    }
+    if (from == Start.TIME && time == null) {
+      throw ConsoleException.badRequest("time is required to read from a time.");
+    }
+    if (offset != null && offset < 0) {
+      throw ConsoleException.badRequest("offset must not be negative.");
+    }
+    if (time != null) {
+      parseTime(time);
+    }
+    if (Stream.of(key, value, header)
+        .anyMatch(text -> text != null && text.length() > MAX_FILTER_CHARS)) {
+      throw ConsoleException.badRequest(
+          "A filter has at most " + MAX_FILTER_CHARS + " characters.");
+    }
+  }
+
+  /** Returns where reading starts. */
+  public Start start() {
+    if (from != null) {
+      return from;
+    }
+    return offset != null ? Start.OFFSET : time != null ? Start.TIME : Start.NEWEST;
+  }
+
+  /** Returns whether only some records are selected. */
+  public boolean hasFilter() {
+    return key != null || value != null || header != null;
+  }
+
+  /** Returns the time as a {@code datetime-local} field expects it, in UTC, or null. */
+  public @Nullable String localTime() {
+    return time == null
+        ? null
+        : LocalDateTime.ofInstant(Instant.ofEpochMilli(timeMs()), ZoneOffset.UTC).toString();
+  }
+
+  /** Returns a URL with the parameters that select the records, but without a cursor or a limit. */
+  public String url(String path, Start start) {
+    Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
+    parameters.put("partition", partition);
+    parameters.put("from", start.name().toLowerCase(Locale.ROOT));
+    parameters.put("offset", start == Start.OFFSET ? offset : null);
+    parameters.put("time", start == Start.TIME ? time : null);
+    parameters.put("key", key);
+    parameters.put("value", value);
+    parameters.put("header", header);
+    parameters.put("uncommitted", uncommitted ? "true" : null);
+    parameters.put("view", view == null ? null : view.name().toLowerCase(Locale.ROOT));
+    String url = path;
+    for (Map.Entry<String, @Nullable Object> parameter : parameters.entrySet()) {
+      url = Urls.withParameter(url, parameter.getKey(), parameter.getValue());
+    }
+    return url;
+  }
+
+  long timeMs() {
+    return parseTime(Objects.requireNonNull(time));
+  }
+
+  int limitOr(int defaultLimit, int maxLimit) {
+    if (limit != null && (limit < 1 || limit > maxLimit)) {
+      throw ConsoleException.badRequest("limit must be from 1 to " + maxLimit + ".");
+    }
+    return limit == null ? defaultLimit : limit;
+  }
+
+  private static long parseTime(String text) {
+    String iso = text.strip().replace(' ', 'T');
+    long millis;
+    try {
+      if (iso.matches("\\d{1,15}")) {
+        millis = Long.parseLong(iso);
+      } else if (iso.matches(".*T.*[Z+-].*")) {
+        millis = OffsetDateTime.parse(iso).toInstant().toEpochMilli();
+      } else {
+        millis =
+            LocalDateTime.parse(iso.contains("T") ? iso : iso + "T00:00")
+                .toInstant(ZoneOffset.UTC)
+                .toEpochMilli();
+      }
+    } catch (DateTimeException | ArithmeticException e) {
+      millis = -1;
+    }
+    if (millis < 0 || millis > MAX_TIME_MS) {
+      throw ConsoleException.badRequest(
+          "time must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the epoch.");
+    }
+    return millis;
+  }
+}

@@ -1,0 +1,139 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.DisplayFormat;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The offsets of a topic's selected partitions at one moment.
+ *
+ * @param available the selected partitions whose leaders responded
+ * @param warnings which partitions are missing, and why
+ */
+record TopicOffsets(
+    Metadata.Response.Topic selected,
+    int partitionCount,
+    List<Bounds> available,
+    List<String> warnings) {
+
+  private static final int MAX_LISTED_PARTITIONS = 10;
+  private static final byte READ_COMMITTED = 1;
+
+  record Bounds(int partition, long logStartOffset, long lastStableOffset, long highWatermark) {}
+
+  /** Looks up the offsets of one partition, or of all if {@code partition} is null. */
+  static TopicOffsets fetch(KafkaClusterClient kafka, String name, @Nullable Integer partition) {
+    Metadata.Response.Topic all = kafka.topic(name);
+    Metadata.Response.Topic selected =
+        partition == null
+            ? all
+            : new Metadata.Response.Topic(
+                all.errorCode(),
+                all.name(),
+                all.topicId(),
+                all.isInternal(),
+                List.of(partitionOf(all, partition)),
+                all.topicAuthorizedOperations());
+    List<Metadata.Response.Topic> topics = List.of(selected);
+    Set<String> warnings = new LinkedHashSet<>();
+    // Offsets only grow, so this order keeps each at or below the next.
+    Map<PartitionId, Long> starts =
+        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, warnings::add);
+    Map<PartitionId, Long> stable = lastStableOffsets(kafka, selected, warnings::add);
+    Map<PartitionId, Long> ends =
+        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, warnings::add);
+    List<Bounds> available = new ArrayList<>();
+    Set<Integer> missing = new TreeSet<>();
+    for (Metadata.Response.Partition candidate : selected.partitions()) {
+      PartitionId id = new PartitionId(name, candidate.partitionIndex());
+      Long start = starts.get(id);
+      Long lastStable = stable.get(id);
+      Long end = ends.get(id);
+      if (start == null || lastStable == null || end == null) {
+        missing.add(id.partition());
+      } else {
+        available.add(
+            new Bounds(id.partition(), start, Math.max(start, lastStable), Math.max(start, end)));
+      }
+    }
+    if (!missing.isEmpty()) {
+      warnings.add(describe(missing, "No leader is available."));
+    }
+    return new TopicOffsets(selected, all.partitions().size(), available, List.copyOf(warnings));
+  }
+
+  private static Map<PartitionId, Long> lastStableOffsets(
+      KafkaClusterClient kafka, Metadata.Response.Topic topic, Consumer<String> onFailure) {
+    String name = String.valueOf(topic.name());
+    Map<Integer, List<ListOffsets.Request.Partition>> byLeader = new HashMap<>();
+    PartitionOffsetLookup.leaders(List.of(topic))
+        .forEach(
+            (id, leader) ->
+                byLeader
+                    .computeIfAbsent(leader, key -> new ArrayList<>())
+                    .add(
+                        new ListOffsets.Request.Partition(
+                            id.partition(), -1, PartitionOffsetLookup.LATEST, 1)));
+    Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new HashMap<>();
+    byLeader.forEach(
+        (leader, partitions) -> {
+          ListOffsets.Request request =
+              new ListOffsets.Request(
+                  -1,
+                  READ_COMMITTED,
+                  List.of(new ListOffsets.Request.Topic(name, partitions)),
+                  KafkaClusterClient.ADMIN_TIMEOUT_MS);
+          calls.put(leader, KafkaCall.of(request, ListOffsets.Response.class).since(2));
+        });
+    Map<PartitionId, Long> offsets = new HashMap<>();
+    kafka.sendToEach(calls, onFailure).values().stream()
+        .flatMap(response -> response.topics().stream())
+        .flatMap(response -> response.partitions().stream())
+        .filter(partition -> partition.errorCode() == 0)
+        .forEach(
+            partition ->
+                offsets.put(new PartitionId(name, partition.partitionIndex()), partition.offset()));
+    return offsets;
+  }
+
+  /** Returns the metadata of a partition, which must exist. */
+  static Metadata.Response.Partition partitionOf(Metadata.Response.Topic topic, int partition) {
+    return topic.partitions().stream()
+        .filter(candidate -> candidate.partitionIndex() == partition)
+        .findAny()
+        .orElseThrow(
+            () ->
+                ConsoleException.notFound(
+                    "Topic "
+                        + topic.name()
+                        + " has no partition "
+                        + partition
+                        + ". Its partitions are 0 to "
+                        + (topic.partitions().size() - 1)
+                        + "."));
+  }
+
+  /** Returns a warning about partitions that were not read. */
+  static String describe(Collection<Integer> partitions, String reason) {
+    int unlisted = partitions.size() - MAX_LISTED_PARTITIONS;
+    return (partitions.size() == 1 ? "Skipped partition " : "Skipped partitions ")
+        + DisplayFormat.list(partitions.stream().limit(MAX_LISTED_PARTITIONS).toList())
+        + (unlisted > 0 ? " and " + DisplayFormat.number(unlisted) + " more. " : ". ")
+        + reason;
+  }
+}

@@ -1,0 +1,115 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.server.console.common.ConsoleException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.TreeMap;
+
+/**
+ * One bounded step of reading a topic. It merges the partitions by timestamp and keeps the order of
+ * offsets within each.
+ *
+ * <p>The merge needs the next match of every partition. If the budget ends before these are known,
+ * the step returns the matches that it has, so the order across partitions is then approximate.
+ * Every step advances, and consecutive steps neither skip nor repeat a record.
+ *
+ * @param remaining what the next step must read
+ * @param errors why a partition could not be read, by partition
+ * @param sawAllPartitions false if the budget ended before every partition was fetched
+ */
+record TopicScan(
+    List<ScannedRecord> records,
+    List<PartitionRange> remaining,
+    Map<Integer, String> errors,
+    boolean sawAllPartitions) {
+
+  /** A batch of the Java producer's default {@code batch.size} fits twice. */
+  private static final int MIN_FETCH_BYTES = 32 << 10;
+
+  /** Ends a step even if a broker keeps responding without a complete batch. */
+  private static final int MAX_ROUNDS_WITHOUT_PROGRESS = 200;
+
+  static TopicScan run(
+      BatchSource source, List<PartitionRange> ranges, ScanOptions options, ScanBudget budget) {
+    long nonEmpty = Math.max(1, ranges.stream().filter(range -> range.size() > 0).count());
+    int maxBuffered = (int) Math.min(options.limit(), Math.max(2, 2L * options.limit() / nonEmpty));
+    List<PartitionScan> scans =
+        ranges.stream()
+            // If not all partitions fit into a step, those that are furthest behind come first.
+            .sorted(Comparator.comparingLong(PartitionRange::size).reversed())
+            .map(range -> new PartitionScan(range, options, budget, maxBuffered))
+            .toList();
+    Comparator<PartitionScan> oldestFirst =
+        Comparator.<PartitionScan>comparingLong(scan -> scan.peek().timestamp())
+            .thenComparingInt(scan -> scan.peek().partition());
+    PriorityQueue<PartitionScan> ready =
+        new PriorityQueue<>(options.newestFirst() ? oldestFirst.reversed() : oldestFirst);
+    List<PartitionScan> waiting =
+        new ArrayList<>(scans.stream().filter(PartitionScan::needsFetch).toList());
+
+    List<ScannedRecord> records = new ArrayList<>();
+    boolean advanced = false;
+    int rounds = 0;
+    while (records.size() < options.limit()) {
+      if (!waiting.isEmpty() && !(advanced && (budget.isOutOfBytes() || budget.isOutOfTime()))) {
+        if (!advanced && ++rounds > MAX_ROUNDS_WITHOUT_PROGRESS) {
+          throw ConsoleException.unavailable(
+              "The broker returns no complete record batch. Check its log.");
+        }
+        advanced = fetchRound(source, waiting, budget, advanced);
+        waiting.stream().filter(PartitionScan::hasNext).forEach(ready::add);
+        waiting.removeIf(scan -> !scan.needsFetch());
+      } else if (ready.isEmpty()) {
+        break;
+      } else {
+        PartitionScan scan = ready.remove();
+        records.add(scan.next());
+        if (scan.hasNext()) {
+          ready.add(scan);
+        } else if (scan.needsFetch()) {
+          waiting.add(scan);
+        }
+      }
+    }
+
+    Map<Integer, String> errors = new TreeMap<>();
+    for (PartitionScan scan : scans) {
+      String error = scan.error();
+      if (error != null) {
+        errors.put(scan.remaining().partition(), error);
+      }
+    }
+    return new TopicScan(
+        records,
+        scans.stream().map(PartitionScan::remaining).toList(),
+        errors,
+        waiting.stream().allMatch(scan -> scan.completedFetches() > 0));
+  }
+
+  /** Fetches once for the waiting partitions, and returns whether the step has advanced by now. */
+  private static boolean fetchRound(
+      BatchSource source, List<PartitionScan> waiting, ScanBudget budget, boolean advancedBefore) {
+    waiting.sort(Comparator.comparingInt(PartitionScan::completedFetches));
+    int fairShareBytes = Math.max(MIN_FETCH_BYTES, ScanBudget.FETCH_BYTES / waiting.size());
+    List<BatchSource.Read> reads =
+        waiting.stream().map(scan -> scan.nextRead(fairShareBytes)).toList();
+    Map<Integer, BatchSource.Result> results = source.fetch(reads, budget);
+    boolean advanced = advancedBefore;
+    for (int i = 0; i < reads.size() && !(advanced && budget.isOutOfBytes()); i++) {
+      BatchSource.Read read = reads.get(i);
+      advanced |= waiting.get(i).accept(read, results.get(read.partition()));
+    }
+    return advanced;
+  }
+
+  /** Returns the number of offsets that are left in the partitions that can be read. */
+  long remainingOffsets() {
+    return remaining.stream()
+        .filter(range -> !errors.containsKey(range.partition()))
+        .mapToLong(PartitionRange::size)
+        .sum();
+  }
+}

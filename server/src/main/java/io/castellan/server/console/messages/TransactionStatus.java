@@ -1,0 +1,11 @@
+package io.castellan.server.console.messages;
+
+/** The outcome of the transaction that a record belongs to. */
+public enum TransactionStatus {
+  /** The record was not written in a transaction. */
+  NONE,
+  COMMITTED,
+  ABORTED,
+  /** The record is at or after the last stable offset, where the broker reports no outcome yet. */
+  UNDECIDED
+}

@@ -1,0 +1,64 @@
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import java.util.List
+@import java.util.Objects
+@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.messages.ContentView
+@import io.castellan.server.console.messages.Message
+@import io.castellan.server.console.messages.SingleMessage
+@import io.castellan.server.console.messages.TransactionStatus
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param SingleMessage.Selection input
+@param Message model
+!{String list = Urls.path("topics", input.topic(), "messages");}
+!{String path = list + Urls.path(model.partition(), model.offset());}
+@template.topics.topicPage(page = page, topic = input.topic(), content = @`
+  <link rel="stylesheet" href="${page.asset("messages.css")}">
+  <section class="card padded">
+    <div class="actions message-heading">
+      <h2>Partition ${model.partition()}, offset ${model.offset()}</h2>
+      <nav class="actions" aria-label="Show as">
+        @for(ContentView view : List.of(ContentView.JSON, ContentView.TEXT, ContentView.HEX))
+          !{boolean current = view == Objects.requireNonNullElse(input.view(), ContentView.JSON);}
+          <a class="button small ${current ? "primary" : ""}" aria-current="${current ? "true" : null}" href="${page.urlWith("view", view.parameter())}">${view.label()}</a>
+        @endfor
+      </nav>
+      <a href="${Urls.withParameter(Urls.withParameter(list, "partition", model.partition()), "offset", model.offset())}">Browse from here</a>
+    </div>
+    @if(model.problem() != null)
+      <div class="alert warning">${model.problem()}</div>
+    @else
+      <dl class="properties">
+        <dt>Timestamp</dt>
+        <dd>@if(model.timestamp() == null)None @else${model.time()} UTC <span class="muted">(${model.timestampType()}, ${model.timestamp()})</span>@endif</dd>
+        <dt>Compression</dt><dd>${model.compression()}</dd>
+        @if(model.transaction() != TransactionStatus.NONE)
+          <dt>Transaction</dt>
+          <dd>@if(model.transaction() == TransactionStatus.COMMITTED)<span class="badge ok">Committed</span>@endif @template.messages.transaction(model.transaction())</dd>
+        @endif
+      </dl>
+    @endif
+  </section>
+  @if(model.problem() == null)
+    @template.messages.field(label = "Key", data = model.key(), downloadUrl = path + "/key", ifNull = "The key is null.")
+    @template.messages.field(label = "Value", data = model.value(), downloadUrl = path + "/value", ifNull = "The value is null, so this record is a tombstone.")
+    <section class="card">
+      <div class="toolbar">
+        <h2>Headers</h2>
+        <span class="muted">@if(model.headers().size() < model.headerCount())${number(model.headers().size())} of @endif${count(model.headerCount(), "header")}</span>
+      </div>
+      @if(!model.headers().isEmpty())
+        <div class="table-scroll" tabindex="0">
+          <table class="message-header-table">
+            <thead><tr><th scope="col">Name</th><th scope="col" class="message-value">Value</th></tr></thead>
+            <tbody>
+            @for(var header : model.headers())
+              <tr><th scope="row" class="mono wrap">${header.name()}</th><td>@template.messages.preview(header.value())</td></tr>
+            @endfor
+            </tbody>
+          </table>
+        </div>
+      @endif
+    </section>
+  @endif
+`)

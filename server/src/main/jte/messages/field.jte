@@ -1,0 +1,27 @@
+<%-- The whole key or value of a record. --%>
+@import static io.castellan.server.console.common.DisplayFormat.*
+@import io.castellan.server.console.messages.Content
+@import io.castellan.server.console.messages.ContentView
+@param String label
+@param Content data
+@param String downloadUrl
+@param String ifNull
+<section class="card padded">
+  <div class="actions message-heading">
+    <h2>${label}</h2>
+    @if(data != null)
+      @if(data.binary())<span class="badge">Binary</span>@endif
+      <span class="muted">${bytes((long) data.sizeBytes())}</span>
+      <a class="button small" href="${downloadUrl}" aria-label="Download the ${label}">Download</a>
+    @endif
+  </div>
+  @if(data == null)
+    <p class="muted">${ifNull}</p>
+  @elseif(data.sizeBytes() == 0)
+    <p class="muted">Empty.</p>
+  @else
+    <%-- HTML drops a line break that directly follows a pre tag, so the content is in a code tag. --%>
+    <pre tabindex="0" class="${data.format() == ContentView.HEX ? "hex-dump" : null}"><code>${data.block()}</code></pre>
+    @if(data.truncated())<p class="muted">Only the beginning is shown. The download has all of it.</p>@endif
+  @endif
+</section>

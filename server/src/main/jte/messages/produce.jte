@@ -1,0 +1,33 @@
+@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.messages.MessageRoutes
+@import io.castellan.server.console.web.PageContext
+@param PageContext page
+@param MessageRoutes.ProduceForm model
+!{String path = Urls.path("topics", model.topic(), "messages");}
+@template.topics.topicPage(page = page, topic = model.topic(), content = @`
+  <link rel="stylesheet" href="${page.asset("messages.css")}">
+  <section class="card padded narrow">
+    <h2>Produce a message</h2>
+    @if(page.isReadOnly())<p class="muted">The console is read-only.</p>@endif
+    @template.components.actionForm(page = page, action = path, content = @`
+      <div class="message-input">
+        <label>Key <input name="key" class="mono" autocomplete="off" placeholder="null"></label>
+        @template.messages.encoding(name = "keyEncoding", label = "Key format")
+      </div>
+      <div class="message-input">
+        <label>Value <textarea name="value" class="mono" rows="8" spellcheck="false" autofocus></textarea></label>
+        @template.messages.encoding(name = "valueEncoding", label = "Value format")
+      </div>
+      <label class="checkbox"><input type="checkbox" name="tombstone" value="true"> Send a tombstone (a null value)</label>
+      <div class="message-input">
+        <label>Headers <textarea name="headers" class="mono" rows="3" spellcheck="false" placeholder="name=value"></textarea><small>One on each line.</small></label>
+        @template.messages.encoding(name = "headerEncoding", label = "Header format")
+      </div>
+      <label>Partition
+        <input name="partition" type="number" min="0" max="${model.partitions() - 1}" placeholder="Automatic">
+        <small>From 0 to ${model.partitions() - 1}. Leave it empty to choose by the key, as the Java producer does.</small>
+      </label>
+      <div class="actions"><button class="primary">Produce</button><a class="button" href="${path}">Cancel</a></div>
+    `)
+  </section>
+`)

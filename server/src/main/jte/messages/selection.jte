@@ -1,0 +1,37 @@
+<%-- The form that selects records. Its fields are the page's query parameters. --%>
+@import io.castellan.server.console.messages.ContentView
+@import io.castellan.server.console.messages.MessageQuery
+@import io.castellan.server.console.messages.MessageQuery.Start
+@param String path
+@param MessageQuery input
+@param int partitions
+<form class="card padded message-selection" method="get" action="${path}" role="search">
+  <div class="form inline">
+    <label>Read from
+      <select name="from">
+        <option value="newest" selected="${input.start() == Start.NEWEST}">Newest</option>
+        <option value="oldest" selected="${input.start() == Start.OLDEST}">Oldest</option>
+        <option value="offset" selected="${input.start() == Start.OFFSET}">An offset</option>
+        <option value="time" selected="${input.start() == Start.TIME}">A time</option>
+        <option value="live" selected="${input.start() == Start.LIVE}">Live</option>
+      </select>
+    </label>
+    <label class="for-offset">Offset <input name="offset" type="number" min="0" value="${input.offset()}"></label>
+    <label class="for-time">Time (UTC) <input name="time" type="datetime-local" step="0.001" value="${input.localTime()}"></label>
+    <label>Partition <input name="partition" type="number" min="0" max="${partitions - 1}" placeholder="All ${partitions}" value="${input.partition()}"></label>
+    <label>Show as
+      <select name="view" data-submit-on-change>
+        @for(ContentView view : ContentView.values())
+          <option value="${view.parameter()}" selected="${view == input.view()}">${view.label()}</option>
+        @endfor
+      </select>
+    </label>
+    <label class="checkbox"><input type="checkbox" name="uncommitted" value="true" checked="${input.uncommitted()}" data-submit-on-change> Include aborted and open transactions</label>
+  </div>
+  <div class="form inline">
+    <label class="filter">Value contains <input name="value" type="search" maxlength="200" value="${input.value()}"></label>
+    <label class="filter">Key contains <input name="key" type="search" maxlength="200" value="${input.key()}"></label>
+    <label class="filter">Header contains <input name="header" type="search" maxlength="200" placeholder="name=value" value="${input.header()}"></label>
+    <button class="primary">Search</button>
+  </div>
+</form>
