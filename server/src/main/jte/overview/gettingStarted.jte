@@ -4,7 +4,7 @@
 @param PageContext page
 @param KafkaSummary kafka
 @param boolean mayDescribeCluster
-!{String server = kafka.brokersUp().get(0).address();}
+!{String server = kafka.bootstrapServer();}
 <section class="card padded getting-started" aria-labelledby="getting-started-title">
   @if(mayDescribeCluster)
     <div>

@@ -15,10 +15,11 @@
     @if(kafka != null)
       <dl class="stats">
         @template.components.stat(label = "Brokers up", value = kafka.brokersUp().size() + " of " + kafka.brokers().size(), detail = kafka.controllerId() == null ? "controller not known" : "controller is node " + kafka.controllerId())
-        @template.components.stat(label = "Topics", value = number(kafka.topics()), detail = kafka.internalTopics() == 0 ? null : "and " + kafka.internalTopics() + " internal")
+        @template.components.stat(label = "Topics", value = number(kafka.topics()), detail = kafka.internalTopics() == 0 ? "none internal" : "and " + kafka.internalTopics() + " internal")
         @template.components.stat(label = "Partitions", value = number(kafka.partitions()), detail = kafka.partitionState())
-        @template.components.stat(label = "Groups", value = number(kafka.groups()), detail = "with committed offsets")
-        @template.components.stat(label = "Total lag", value = number(kafka.totalLag()), detail = "records")
+        !{var throughput = kafka.throughput();}
+        @template.components.stat(label = "Records in", value = throughput == null ? "–" : number(Math.round(throughput.recordsPerSecond())) + "/s", detail = throughput == null || throughput.bytesPerSecond() == null ? null : bytes(Math.round(throughput.bytesPerSecond())) + "/s")
+        @template.components.stat(label = "Lag", value = number(kafka.totalLag()), detail = kafka.groups() == null ? null : "records, in " + count(kafka.groups(), "group"))
       </dl>
       @if(kafka.topics() == 0 && !kafka.brokersUp().isEmpty())
         @template.overview.gettingStarted(page = page, kafka = kafka, mayDescribeCluster = model.mayDescribeCluster())
@@ -30,6 +31,7 @@
         @if(model.ensemble() != null)@template.overview.ensemble(model.ensemble())@endif
       </div>
     @endif
+    @if(model.alerts() != null)@template.overview.alerts(model.alerts())@endif
     @if(!model.notChecked().isEmpty())
       <section class="not-checked" aria-labelledby="not-checked-title">
         <h2 id="not-checked-title">Not checked</h2>
@@ -39,4 +41,16 @@
       </section>
     @endif
   `)
+  @if(model.hasHistory())
+    @template.components.chartPanel(page = page, content = @`
+      @if(model.mayDescribeCluster())
+        @template.components.chart(title = "Records in", metric = "records_in")
+        @template.components.chart(title = "Lag by group", metric = "lag")
+        @template.components.chart(title = "Bytes in", metric = "bytes_in")
+        @template.components.chart(title = "Unhealthy partitions", metric = "unhealthy_partitions")
+      @else
+        @template.components.chart(title = "Lag by group", metric = "lag")
+      @endif
+    `)
+  @endif
 `)

@@ -309,7 +309,7 @@ final class ConfigFile {
    * file needs them.
    */
   private static final class Patterns {
-    static final Pattern SECRET = Pattern.compile("(?i)password$|superDigest$");
+    static final Pattern SECRET = Pattern.compile("(?i)password$|superDigest$|webhook");
 
     /**
      * Matches text that looks like a variable reference. If the text could be a config provider

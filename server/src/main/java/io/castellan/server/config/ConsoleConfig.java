@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param kafka how to connect to Kafka, or null if there is no broker
  * @param zooKeeper how to connect to ZooKeeper, or null if its address is not known
  * @param history how the cluster is sampled and where its history is stored
+ * @param alerts the alert rules
  */
 public record ConsoleConfig(
     Settings settings,
@@ -32,7 +33,8 @@ public record ConsoleConfig(
     Set<String> allowedHosts,
     @Nullable ConsoleKafkaAccess kafka,
     @Nullable ConsoleZooKeeperAccess zooKeeper,
-    ConsoleHistoryConfig history) {
+    ConsoleHistoryConfig history,
+    ConsoleAlertConfig alerts) {
 
   /** The prefix of all console keys. */
   public static final String PREFIX = "castellan.console.";
@@ -76,6 +78,7 @@ public record ConsoleConfig(
     Map<String, String> entries = entries(null, settings);
     if (broker == null) {
       entries.put(UI_ENABLED, "false");
+      entries.remove(ConsoleAlertConfig.WEBHOOK_URL); // The brokers send the alerts.
     }
     return ofNode(entries, broker, () -> null, defaultListener);
   }
@@ -93,6 +96,13 @@ public record ConsoleConfig(
     }
     Settings settings = settings(entries);
     if (entries.getOrDefault(LISTENER, "").isBlank()) {
+      if (ConsoleAlertConfig.hasWebhook(settings)) {
+        throw new ConfigException(
+            ConsoleAlertConfig.WEBHOOK_URL
+                + ": alerts are sent by the console, which is not enabled. Set "
+                + LISTENER
+                + ", for example to 127.0.0.1:8048");
+      }
       return null;
     }
     if (!settings.getBoolean(UI_ENABLED)) {
@@ -192,7 +202,8 @@ public record ConsoleConfig(
             Set.copyOf(hosts),
             kafka,
             zooKeeper,
-            ConsoleHistoryConfig.of(settings, logDirs));
+            ConsoleHistoryConfig.of(settings, logDirs),
+            ConsoleAlertConfig.of(settings, kafka));
     if (config.isOpenToNetworkWithoutLogin() && !settings.getBoolean(ALLOW_ANONYMOUS)) {
       throw new ConfigException(
           LISTENER

@@ -1,6 +1,7 @@
 package io.castellan.server.console;
 
 import io.castellan.server.console.access.AccessControlRoutes;
+import io.castellan.server.console.alerts.AlertMonitor;
 import io.castellan.server.console.brokers.BrokerRoutes;
 import io.castellan.server.console.client.ClusterAccess;
 import io.castellan.server.console.groups.GroupRoutes;
@@ -22,18 +23,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Assembles the sections of the web console. That happens at the first request, so that a console
- * nobody opens costs no startup time and little memory. Only the history starts at once.
- * Thread-safe.
+ * nobody opens costs no startup time and little memory. Only the history and the alerts start at
+ * once. Thread-safe.
  */
 final class ConsoleApplication implements AutoCloseable {
   private final ClusterAccess cluster;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final ClusterHistory history;
+  private final @Nullable AlertMonitor alerts;
   private @Nullable ConsoleDispatcher dispatcher;
 
   ConsoleApplication(ClusterAccess cluster) {
     this.cluster = cluster;
-    history = resources.add(ClusterHistory.start(cluster));
+    history = ClusterHistory.start(cluster);
+    alerts =
+        cluster.config().alerts().webhook() == null
+            ? null
+            : resources.add(AlertMonitor.start(cluster, history));
+    resources.add(history); // Closed first, because its thread evaluates the alerts.
   }
 
   /** Returns the dispatcher for the listener on the given port, creating it on first use. */
@@ -47,7 +54,7 @@ final class ConsoleApplication implements AutoCloseable {
   private RouteTable routes() {
     RouteTable routes = new RouteTable();
     TopicRoutes.addTo(routes);
-    OverviewRoutes.addTo(routes, cluster);
+    OverviewRoutes.addTo(routes, cluster, history, alerts);
     MessageRoutes.addTo(routes, cluster);
     GroupRoutes.addTo(routes, cluster);
     BrokerRoutes.addTo(routes, cluster);

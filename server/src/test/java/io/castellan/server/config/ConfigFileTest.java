@@ -328,6 +328,15 @@ class ConfigFileTest {
   }
 
   @Test
+  void configTextShownByAdminServerHidesTheAlertWebhook() throws IOException {
+    String text = "dataDir=/a\nclientPort=1\ncastellan.console.alert.webhook.url=https://h/T0/x\n";
+
+    assertEquals(
+        "dataDir=/a\nclientPort=1\ncastellan.console.alert.webhook.url=[hidden]\n",
+        zoo(text.getBytes(UTF_8)).text());
+  }
+
+  @Test
   void clientPropertiesFileAcceptsByteOrderMarkInlineCommentsAndQuotes() throws IOException {
     String text =
         """

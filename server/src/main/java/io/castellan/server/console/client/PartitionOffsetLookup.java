@@ -18,6 +18,9 @@ public final class PartitionOffsetLookup {
   /** The timestamp that stands for the high watermark. */
   public static final long LATEST = -1;
 
+  private static final byte READ_UNCOMMITTED = 0;
+  private static final byte READ_COMMITTED = 1;
+
   private PartitionOffsetLookup() {}
 
   /** The first record at or after a time. Both values are -1 if there is none. */
@@ -35,11 +38,33 @@ public final class PartitionOffsetLookup {
       Collection<Metadata.Response.Topic> topics,
       long timestamp,
       Consumer<String> onFailure) {
+    return fetch(kafka, topics, timestamp, READ_UNCOMMITTED, onFailure);
+  }
+
+  /**
+   * Returns the last stable offsets, where read_committed consumers stop. The result omits a
+   * partition that has no leader or an error.
+   *
+   * @param onFailure receives the message for each broker that did not respond
+   */
+  public static Map<PartitionId, Long> fetchLastStable(
+      KafkaClusterClient kafka,
+      Collection<Metadata.Response.Topic> topics,
+      Consumer<String> onFailure) {
+    return fetch(kafka, topics, LATEST, READ_COMMITTED, onFailure);
+  }
+
+  private static Map<PartitionId, Long> fetch(
+      KafkaClusterClient kafka,
+      Collection<Metadata.Response.Topic> topics,
+      long timestamp,
+      byte isolationLevel,
+      Consumer<String> onFailure) {
     Map<PartitionId, Integer> leaders = leaders(topics);
     Map<PartitionId, Long> timestamps = new HashMap<>();
     leaders.keySet().forEach(partition -> timestamps.put(partition, timestamp));
     Map<PartitionId, Long> offsets = new HashMap<>();
-    search(kafka, leaders, timestamps, onFailure)
+    search(kafka, leaders, timestamps, isolationLevel, onFailure)
         .forEach(
             (partition, found) -> {
               if (found.offset() >= 0) {
@@ -75,6 +100,15 @@ public final class PartitionOffsetLookup {
       Map<PartitionId, Integer> leaders,
       Map<PartitionId, Long> timestamps,
       Consumer<String> onFailure) {
+    return search(kafka, leaders, timestamps, READ_UNCOMMITTED, onFailure);
+  }
+
+  private static Map<PartitionId, OffsetAndTimestamp> search(
+      KafkaClusterClient kafka,
+      Map<PartitionId, Integer> leaders,
+      Map<PartitionId, Long> timestamps,
+      byte isolationLevel,
+      Consumer<String> onFailure) {
     Map<Integer, Map<String, List<ListOffsets.Request.Partition>>> byLeader = new TreeMap<>();
     timestamps.forEach(
         (partition, timestamp) -> {
@@ -87,7 +121,7 @@ public final class PartitionOffsetLookup {
           }
         });
     Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new TreeMap<>();
-    byLeader.forEach((leader, partitions) -> calls.put(leader, call(partitions)));
+    byLeader.forEach((leader, partitions) -> calls.put(leader, call(partitions, isolationLevel)));
 
     Map<PartitionId, OffsetAndTimestamp> found = new HashMap<>();
     for (ListOffsets.Response response : kafka.sendToEach(calls, onFailure).values()) {
@@ -105,12 +139,13 @@ public final class PartitionOffsetLookup {
   }
 
   private static KafkaCall<?, ListOffsets.Response> call(
-      Map<String, List<ListOffsets.Request.Partition>> partitions) {
+      Map<String, List<ListOffsets.Request.Partition>> partitions, byte isolationLevel) {
     List<ListOffsets.Request.Topic> topics = new ArrayList<>();
     partitions.forEach((topic, list) -> topics.add(new ListOffsets.Request.Topic(topic, list)));
     return KafkaCall.of(
-            new ListOffsets.Request(-1, (byte) 0, topics, KafkaClusterClient.ADMIN_TIMEOUT_MS),
+            new ListOffsets.Request(
+                -1, isolationLevel, topics, KafkaClusterClient.ADMIN_TIMEOUT_MS),
             ListOffsets.Response.class)
-        .since(1);
+        .since(isolationLevel == READ_COMMITTED ? 2 : 1);
   }
 }

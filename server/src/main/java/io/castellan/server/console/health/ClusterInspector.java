@@ -1,6 +1,5 @@
 package io.castellan.server.console.health;
 
-import static io.castellan.server.console.health.ProblemKind.BROKER_DOWN;
 import static io.castellan.server.console.health.ProblemKind.ENSEMBLE_MEMBER_DOWN;
 import static io.castellan.server.console.health.ProblemKind.HANGING_TRANSACTIONS;
 import static io.castellan.server.console.health.ProblemKind.KAFKA_UNREACHABLE;
@@ -17,6 +16,7 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.ZooKeeperSession;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.ClusterSnapshot.KafkaState;
+import io.castellan.server.console.history.ClusterHistory;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -32,14 +32,17 @@ public final class ClusterInspector implements AutoCloseable {
 
   private final ClusterAccess cluster;
   private final @Nullable ZooKeeperSession zooKeeper;
+  private final GroupLagLookup lags;
+  private final HangingTransactionFinder transactions = new HangingTransactionFinder();
   private final MetadataQuorumProbe quorumProbe = new MetadataQuorumProbe();
 
   /** The user's permission when a broker last reported it. It still applies while none responds. */
   private volatile boolean mayDescribeCluster;
 
   /** Creates an inspector. It connects to nothing until the first snapshot. */
-  public ClusterInspector(ClusterAccess cluster) {
+  public ClusterInspector(ClusterAccess cluster, ClusterHistory history) {
     this.cluster = cluster;
+    lags = new GroupLagLookup(cluster.config(), history);
     zooKeeper = cluster.config().zooKeeper() == null ? null : new ZooKeeperSession(cluster, null);
     mayDescribeCluster = !restrictsAccess();
   }
@@ -60,19 +63,18 @@ public final class ClusterInspector implements AutoCloseable {
     if (kafka == null) {
       return new ClusterSnapshot(null, null, inspectZooKeeper(skipped), true, skipped);
     }
-    Metadata.Response metadata;
     try {
-      metadata = kafka.allMetadata();
+      Metadata.Response metadata = kafka.allMetadata();
       if (restrictsAccess()) {
         mayDescribeCluster = ClusterPermissions.fetch(kafka).describe();
       }
+      return withKafka(kafka, metadata, mayDescribeCluster);
     } catch (ConsoleException e) {
       if (e.status() == 401 && cluster.config().requiresLogin()) {
         throw e;
       }
       return withoutKafka(e.getMessage());
     }
-    return withKafka(kafka, metadata, mayDescribeCluster);
   }
 
   /** Takes a snapshot of what can be checked while no broker responds. */
@@ -112,6 +114,7 @@ public final class ClusterInspector implements AutoCloseable {
     List<HangingTransaction> hanging = List.of();
     if (mayDescribe) {
       ensemble = inspectEnsemble(kafka, reachable, skipped);
+      hanging = transactions.find(kafka, metadata, reachable, skipped);
       noteUncheckedLogDirs(brokers, skipped);
     } else {
       skipped.add(
@@ -126,8 +129,7 @@ public final class ClusterInspector implements AutoCloseable {
       skipped.add(
           new SkippedCheck(
               "Topics and groups that you may not describe",
-              "A broker that is down appears only if it holds a replica of one of your topics.",
-              BROKER_DOWN));
+              "A broker that is down appears only if it holds a replica of one of your topics."));
     }
     KafkaState state =
         new KafkaState(
@@ -136,7 +138,7 @@ public final class ClusterInspector implements AutoCloseable {
             brokers,
             MinIsrLookup.fetch(kafka, metadata, skipped),
             hanging,
-            null);
+            lags.fetch(kafka, metadata, skipped));
     return new ClusterSnapshot(state, null, ensemble, mayDescribe, skipped);
   }
 
@@ -167,8 +169,7 @@ public final class ClusterInspector implements AutoCloseable {
     if (brokers.stream()
         .flatMap(broker -> broker.logDirs().stream())
         .anyMatch(directory -> directory.online() && directory.totalBytes() == null)) {
-      skipped.add(
-          new SkippedCheck("Disk space", "Brokers report it since Kafka 3.3.", LOG_DIR_FILLING));
+      skipped.add(new SkippedCheck("Disk space", "Brokers report it since Kafka 3.3."));
     }
   }
 
@@ -178,7 +179,13 @@ public final class ClusterInspector implements AutoCloseable {
       return inspectZooKeeper(skipped);
     }
     try {
-      return quorumProbe.describe(kafka, reachable);
+      EnsembleHealth quorum = quorumProbe.describe(kafka, reachable);
+      if (!quorum.hasQuorum()) {
+        skipped.add(
+            new SkippedCheck(
+                "Individual voters", "Only a leader knows their state.", ENSEMBLE_MEMBER_DOWN));
+      }
+      return quorum;
     } catch (ConsoleException e) {
       String reason =
           e.status() == 501
@@ -201,8 +208,8 @@ public final class ClusterInspector implements AutoCloseable {
       if (!status.hasQuorum()) {
         skipped.add(
             new SkippedCheck(
-                "Single ZooKeeper servers",
-                "None of them can serve without a quorum.",
+                "Individual ZooKeeper servers",
+                "None can serve without a quorum.",
                 ENSEMBLE_MEMBER_DOWN));
       }
       return EnsembleHealth.of(status);

@@ -34,9 +34,24 @@ public record ClusterSnapshot(
       List<BrokerHealth> brokers,
       Map<String, Integer> minIsr,
       List<HangingTransaction> hangingTransactions,
-      @Nullable List<GroupLag> lags) {}
+      @Nullable List<GroupLag> lags) {
 
-  /** Returns whether a problem of this kind would certainly have been detected. */
+    /** Returns the address of a broker that responds, or a placeholder, for a shell command. */
+    public String bootstrapServer() {
+      for (BrokerHealth broker : brokers) {
+        String address = broker.address();
+        // A broker can advertise any text, so only what needs no quoting is used.
+        if (broker.status() == BrokerHealth.Status.UP
+            && address != null
+            && address.matches("[\\w.:\\[\\]-]+")) {
+          return address;
+        }
+      }
+      return "HOST:PORT";
+    }
+  }
+
+  /** Returns whether the absence of a problem of this kind shows that it has ended. */
   public boolean isChecked(ProblemKind kind) {
     return skipped.stream().noneMatch(check -> check.kinds().contains(kind));
   }

@@ -2,6 +2,7 @@ package io.castellan.server.console.health;
 
 import static io.castellan.server.console.common.DisplayFormat.bytes;
 import static io.castellan.server.console.common.DisplayFormat.count;
+import static io.castellan.server.console.common.DisplayFormat.duration;
 import static io.castellan.server.console.common.DisplayFormat.number;
 import static io.castellan.server.console.health.Problem.Severity.CRITICAL;
 import static io.castellan.server.console.health.Problem.Severity.WARNING;
@@ -9,6 +10,8 @@ import static io.castellan.server.console.health.Problem.Severity.WARNING;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.common.Urls;
+import io.castellan.server.console.groups.GroupAddress;
+import io.castellan.server.console.groups.GroupType;
 import io.castellan.server.console.health.ClusterSnapshot.KafkaState;
 import io.castellan.server.console.health.Problem.Link;
 import io.castellan.server.console.health.Problem.Severity;
@@ -126,7 +129,8 @@ public final class ProblemDetector {
   }
 
   /**
-   * Reports each partition once, under its worst problem.
+   * Counts as Kafka's metrics do: a partition under its min ISR is also under-replicated, and one
+   * without a leader is neither.
    *
    * @return the brokers whose replicas are missing from partitions that reject writes
    */
@@ -145,16 +149,17 @@ public final class ProblemDetector {
         } else if (health == PartitionHealth.UNDER_REPLICATED) {
           List<Integer> outOfSync = new ArrayList<>(partition.replicaNodes());
           outOfSync.removeAll(partition.isrNodes());
-          boolean rejectsWrites =
-              partition.isrNodes().size() < kafka.minIsr().getOrDefault(name, 1);
-          (rejectsWrites ? underMinIsr : underReplicated).add(name, outOfSync);
+          underReplicated.add(name, outOfSync);
+          if (partition.isrNodes().size() < kafka.minIsr().getOrDefault(name, 1)) {
+            underMinIsr.add(name, outOfSync);
+          }
         }
       }
     }
     if (offline.total > 0) {
       new Report(ProblemKind.OFFLINE_PARTITIONS, "", CRITICAL)
           .summary(offline.subject("has", "have") + " no leader")
-          .impact("Clients can neither produce to them nor consume from them.")
+          .impact("Clients can neither produce to nor consume from such a partition.")
           .remedy(
               "Bring back the replicas on "
                   + offline.brokerNames()
@@ -177,7 +182,7 @@ public final class ProblemDetector {
     if (underReplicated.total > 0) {
       new Report(ProblemKind.UNDER_REPLICATED, "", WARNING)
           .summary(underReplicated.subject("is", "are") + " under-replicated")
-          .impact("They have a leader, but fewer up-to-date copies than they should.")
+          .impact("Some replicas are not in sync, so fewer failures can be tolerated.")
           .remedy(
               "Check "
                   + underReplicated.brokerNames()
@@ -254,14 +259,7 @@ public final class ProblemDetector {
       return;
     }
     HangingTransaction first = hanging.get(0);
-    String bootstrapServer =
-        kafka.brokers().stream()
-            .filter(broker -> broker.status() == BrokerHealth.Status.UP)
-            .map(BrokerHealth::address)
-            // The command is meant for a shell, and a broker can advertise any text.
-            .filter(address -> address != null && address.matches("[\\w.:-]+"))
-            .findFirst()
-            .orElse("HOST:PORT");
+
     new Report(ProblemKind.HANGING_TRANSACTIONS, "", CRITICAL)
         .summary(
             count(hanging.size(), "transaction")
@@ -276,7 +274,7 @@ public final class ProblemDetector {
                 : "Abort each of them; kafka-transactions.sh find-hanging lists them. The first:")
         .command(
             "kafka-transactions.sh --bootstrap-server "
-                + bootstrapServer
+                + kafka.bootstrapServer()
                 + " abort --topic "
                 + first.partition().topic()
                 + " --partition "
@@ -295,22 +293,23 @@ public final class ProblemDetector {
     String remedy =
         "Check that the group's consumers are running and are not stuck on one partition. If they"
             + " are too slow, add consumers, up to the number of partitions.";
-    List<Link> links = List.of(new Link(lag.group(), Urls.path("groups", lag.group())));
+    GroupAddress group = GroupAddress.of(lag.group(), GroupType.CLASSIC);
+    List<Link> links = List.of(new Link(group.displayName(), group.url()));
     if (lag.threshold() != null && lag.lag() > lag.threshold()) {
       new Report(ProblemKind.HIGH_LAG, lag.group(), WARNING)
-          .summary("Group " + lag.group() + " is " + count(lag.lag(), "record") + " behind")
+          .summary("Group " + group.displayName() + " is " + count(lag.lag(), "record") + " behind")
           .impact("Its configured threshold is " + number(lag.threshold()) + ".")
           .remedy(remedy)
           .affects(links);
     }
     if (lag.growth() > 0) {
       new Report(ProblemKind.GROWING_LAG, lag.group(), WARNING)
-          .summary("Group " + lag.group() + " is falling behind")
+          .summary("Group " + group.displayName() + " is falling behind")
           .impact(
               "Its lag has grown by "
                   + count(lag.growth(), "record")
                   + " in "
-                  + count(GroupLag.GROWTH_WINDOW.toMinutes(), "minute")
+                  + duration(lag.windowMs())
                   + ", to "
                   + number(lag.lag())
                   + ".")

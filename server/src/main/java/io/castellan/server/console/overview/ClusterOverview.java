@@ -5,7 +5,6 @@ import static io.castellan.server.console.common.DisplayFormat.count;
 import io.castellan.server.console.health.ClusterSnapshot;
 import io.castellan.server.console.health.EnsembleHealth;
 import io.castellan.server.console.health.Problem;
-import io.castellan.server.console.health.ProblemDetector;
 import io.castellan.server.console.health.ProblemKind;
 import io.castellan.server.console.health.SkippedCheck;
 import io.castellan.server.console.web.Description;
@@ -25,6 +24,9 @@ public record ClusterOverview(
     @Description("Null if the console shows only ZooKeeper, or if Kafka is unreachable")
         @Nullable KafkaSummary kafka,
     @Description("Needs Describe on the cluster") @Nullable EnsembleHealth ensemble,
+    @Description("Null if no webhook is configured") @Nullable AlertSummary alerts,
+    @Description("Whether the console collects the history that its charts show")
+        boolean hasHistory,
     boolean mayDescribeCluster) {
 
   private static final int MAX_PROBLEMS_PER_KIND = 5;
@@ -38,9 +40,12 @@ public record ClusterOverview(
     UNKNOWN
   }
 
-  static ClusterOverview of(ClusterSnapshot snapshot) {
-    List<Problem> problems = ProblemDetector.detect(snapshot);
-    KafkaSummary kafka = snapshot.kafka() == null ? null : KafkaSummary.of(snapshot.kafka());
+  static ClusterOverview of(
+      ClusterSnapshot snapshot,
+      List<Problem> problems,
+      @Nullable KafkaSummary kafka,
+      @Nullable AlertSummary alerts,
+      boolean hasHistory) {
     Status status = status(snapshot, problems);
     return new ClusterOverview(
         status,
@@ -57,6 +62,8 @@ public record ClusterOverview(
         snapshot.skipped(),
         kafka,
         snapshot.ensemble(),
+        alerts,
+        hasHistory,
         snapshot.mayDescribeCluster());
   }
 

@@ -6,6 +6,7 @@ import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.health.BrokerHealth;
 import io.castellan.server.console.health.ClusterSnapshot.KafkaState;
 import io.castellan.server.console.health.GroupLag;
+import io.castellan.server.console.history.ClusterHistory.Throughput;
 import io.castellan.server.console.web.Description;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** The key figures of a Kafka cluster. They count only what the user may describe. */
 public record KafkaSummary(
     @Nullable String clusterId,
+    @Description("The address of a broker that responds") String bootstrapServer,
     @Description("Null if there is none, or if the user may not describe a KRaft quorum")
         @Nullable Integer controllerId,
     List<BrokerHealth> brokers,
@@ -25,9 +27,11 @@ public record KafkaSummary(
     int offlinePartitions,
     @Description("The groups with committed offsets, at the last history sample")
         @Nullable Integer groups,
-    @Description("In records, at the last history sample") @Nullable Long totalLag) {
+    @Description("In records, at the last history sample") @Nullable Long totalLag,
+    @Description("Between the last two history samples; needs Describe on the cluster")
+        @Nullable Throughput throughput) {
 
-  static KafkaSummary of(KafkaState kafka) {
+  static KafkaSummary of(KafkaState kafka, @Nullable Throughput throughput) {
     List<Metadata.Response.Topic> topics = kafka.metadata().topics();
     int internal = (int) topics.stream().filter(Metadata.Response.Topic::isInternal).count();
     Map<PartitionHealth, Integer> partitions =
@@ -37,6 +41,7 @@ public record KafkaSummary(
     List<GroupLag> lags = kafka.lags();
     return new KafkaSummary(
         kafka.metadata().clusterId(),
+        kafka.bootstrapServer(),
         kafka.controllerId(),
         kafka.brokers(),
         topics.size() - internal,
@@ -45,7 +50,8 @@ public record KafkaSummary(
         partitions.getOrDefault(PartitionHealth.UNDER_REPLICATED, 0),
         partitions.getOrDefault(PartitionHealth.OFFLINE, 0),
         lags == null ? null : lags.size(),
-        lags == null ? null : lags.stream().mapToLong(GroupLag::lag).sum());
+        lags == null ? null : lags.stream().mapToLong(GroupLag::lag).sum(),
+        throughput);
   }
 
   /** Returns the brokers that respond at their advertised addresses. */

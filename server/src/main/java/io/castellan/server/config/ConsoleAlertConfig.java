@@ -1,0 +1,142 @@
+package io.castellan.server.config;
+
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The web console's alert rules.
+ *
+ * @param webhook where alerts are posted, or null if there are no alerts. It is a secret
+ * @param problems the names of the kinds of problems that fire alerts, or {@code all}
+ * @param lagThresholds in order of precedence
+ * @param holdMs how long a problem must last before its alert fires
+ * @param alwaysSends whether this console sends even if it is not on the broker with the lowest id
+ */
+public record ConsoleAlertConfig(
+    @Nullable URI webhook,
+    List<String> problems,
+    List<LagThreshold> lagThresholds,
+    long holdMs,
+    boolean alwaysSends) {
+
+  private static final String PREFIX = ConsoleConfig.PREFIX + "alert.";
+  private static final String LAG_THRESHOLDS = PREFIX + "lag.thresholds";
+
+  static final String WEBHOOK_URL = PREFIX + "webhook.url";
+
+  /**
+   * The highest lag that is acceptable for some groups.
+   *
+   * @param groupPattern a group id, in which {@code *} matches any text
+   */
+  public record LagThreshold(String groupPattern, long records) {
+    boolean matches(String group) {
+      String[] literals = groupPattern.split("\\*", -1);
+      if (literals.length == 1) {
+        return group.equals(groupPattern);
+      }
+      if (!group.startsWith(literals[0])) {
+        return false;
+      }
+      int position = literals[0].length();
+      for (int i = 1; i < literals.length - 1; i++) {
+        int found = group.indexOf(literals[i], position);
+        if (found < 0) {
+          return false;
+        }
+        position = found + literals[i].length();
+      }
+      return group.substring(position).endsWith(literals[literals.length - 1]);
+    }
+  }
+
+  /**
+   * Reads the rules.
+   *
+   * @param kafka how the console connects to Kafka, or null if it does not
+   * @throws ConfigException if a value is invalid, or if the console could not evaluate the rules
+   */
+  static ConsoleAlertConfig of(Settings settings, @Nullable ConsoleKafkaAccess kafka) {
+    URI webhook = hasWebhook(settings) ? parseUrl(settings.getText(WEBHOOK_URL)) : null;
+    if (webhook != null && kafka == null) {
+      throw new ConfigException(
+          WEBHOOK_URL
+              + ": alerts need a console that shows a Kafka cluster. Set the key on a broker whose "
+              + ConsoleConfig.PREFIX
+              + "ui.enabled is true, or pass --bootstrap-server to castellan console");
+    }
+    if (webhook != null && kafka != null && kafka.background() == null) {
+      throw new ConfigException(
+          WEBHOOK_URL
+              + ": the console needs Kafka credentials of its own to evaluate alerts. Put them in a"
+              + " client properties file, and name it in "
+              + ConsoleConfig.COMMAND_CONFIG);
+    }
+    List<LagThreshold> thresholds = new ArrayList<>();
+    for (String entry : settings.getList(LAG_THRESHOLDS)) {
+      thresholds.add(parseThreshold(entry));
+    }
+    return new ConsoleAlertConfig(
+        webhook,
+        settings.getList(PREFIX + "problems"),
+        List.copyOf(thresholds),
+        settings.getLong(PREFIX + "hold.ms"),
+        settings.getText(PREFIX + "sender").equals("always"));
+  }
+
+  static boolean hasWebhook(Settings settings) {
+    String url = settings.getString(WEBHOOK_URL);
+    return url != null && !url.isBlank();
+  }
+
+  private static URI parseUrl(String text) {
+    try {
+      URI url = new URI(text.strip());
+      boolean isHttp =
+          "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
+      if (isHttp && url.getHost() != null && url.getPort() <= 65535) {
+        return url;
+      }
+    } catch (URISyntaxException e) {
+      // Its message quotes the URL, so it is replaced by the one below.
+    }
+    throw new ConfigException(
+        WEBHOOK_URL + " is not a valid URL. Use http[s]://HOST[:PORT]/PATH, percent-encoded");
+  }
+
+  private static LagThreshold parseThreshold(String entry) {
+    int colon = entry.lastIndexOf(':');
+    String records = entry.substring(colon + 1).strip();
+    if (colon < 1 || !records.matches("\\d{1,18}")) {
+      throw new ConfigException(
+          LAG_THRESHOLDS
+              + ": "
+              + entry
+              + " is not a valid threshold. Use GROUP:RECORDS, such as billing-*:10000");
+    }
+    return new LagThreshold(entry.substring(0, colon).strip(), Long.parseLong(records));
+  }
+
+  /** Returns whether problems of the kind with this name fire alerts. */
+  public boolean fires(String problemKind) {
+    return problems.contains("all") || problems.contains(problemKind);
+  }
+
+  /** Returns the threshold of the first pattern that matches a group, or null if none does. */
+  public @Nullable Long lagThreshold(String group) {
+    for (LagThreshold threshold : lagThresholds) {
+      if (threshold.matches(group)) {
+        return threshold.records();
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public String toString() {
+    return "ConsoleAlertConfig[webhook=" + (webhook == null ? "unset" : "[hidden]") + "]";
+  }
+}

@@ -1,0 +1,158 @@
+package io.castellan.server.console.alerts;
+
+import io.castellan.server.config.ConsoleAlertConfig;
+import io.castellan.server.config.ConsoleKafkaAccess;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.console.client.ClusterAccess;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.health.BrokerHealth;
+import io.castellan.server.console.health.ClusterInspector;
+import io.castellan.server.console.health.ClusterSnapshot;
+import io.castellan.server.console.health.Problem;
+import io.castellan.server.console.health.ProblemDetector;
+import io.castellan.server.console.history.ClusterHistory;
+import io.castellan.server.console.history.ClusterSample;
+import io.castellan.server.console.history.SampleListener;
+import io.castellan.server.lane.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Evaluates the alert rules after each history sample, with the console's own Kafka credentials.
+ * Owned by the sampler's thread, except that any thread may read the results.
+ */
+public final class AlertMonitor implements SampleListener, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(AlertMonitor.class);
+
+  private static final Duration WEBHOOK_TIMEOUT = Duration.ofSeconds(10);
+  private static final RetryBackoff WEBHOOK_BACKOFF = new RetryBackoff(1_000, 30_000);
+
+  private final ClusterAccess cluster;
+  private final ConsoleAlertConfig rules;
+  private final ClusterInspector inspector;
+  private final AlertTracker tracker;
+  private final WebhookSender webhook;
+  private @Nullable KafkaClusterClient lastClient;
+  private @Nullable String clusterId;
+  private volatile List<Alert> alerts = List.of();
+  private volatile @Nullable Integer otherSender;
+
+  private AlertMonitor(ClusterAccess cluster, ClusterHistory history) {
+    this.cluster = cluster;
+    rules = cluster.config().alerts();
+    inspector = new ClusterInspector(cluster, history);
+    tracker = new AlertTracker(rules.holdMs());
+    webhook =
+        new WebhookSender(
+            Objects.requireNonNull(rules.webhook()), WEBHOOK_TIMEOUT, WEBHOOK_BACKOFF);
+  }
+
+  /** Starts to evaluate the rules of a console that has a webhook. */
+  public static AlertMonitor start(ClusterAccess cluster, ClusterHistory history) {
+    AlertMonitor monitor = new AlertMonitor(cluster, history);
+    history.addListener(monitor);
+    return monitor;
+  }
+
+  /** Returns the pending and firing alerts. The caller must check the viewer's permissions. */
+  public List<Alert> alerts() {
+    return alerts;
+  }
+
+  /** Returns the broker whose console sends the alerts, or null if this console does. */
+  public @Nullable Integer otherSender() {
+    return otherSender;
+  }
+
+  /** Returns why the latest notification was dropped, or null if it was delivered. */
+  public @Nullable String lastDeliveryFailure() {
+    return webhook.lastFailure();
+  }
+
+  @Override
+  public void onSample(ClusterSample sample, KafkaClusterClient kafka) {
+    lastClient = kafka;
+    evaluate(inspect(kafka));
+  }
+
+  /** A sample can also fail while Kafka is reachable, so the cluster is inspected all the same. */
+  @Override
+  public void onFailure(long timeMs, String reason) {
+    evaluate(lastClient == null ? inspector.withoutKafka(reason) : inspect(lastClient));
+  }
+
+  private ClusterSnapshot inspect(KafkaClusterClient kafka) {
+    try {
+      return inspector.inspect(kafka);
+    } catch (ConsoleException e) {
+      return inspector.withoutKafka(e.getMessage());
+    }
+  }
+
+  private void evaluate(ClusterSnapshot snapshot) {
+    if (Thread.currentThread().isInterrupted()) {
+      return; // The console is shutting down, which made its requests fail.
+    }
+    List<BrokerHealth> brokers = List.of();
+    if (snapshot.kafka() != null) {
+      clusterId = snapshot.kafka().metadata().clusterId();
+      brokers = snapshot.kafka().brokers();
+    }
+    electSender(brokers);
+    List<Problem> problems =
+        ProblemDetector.detect(snapshot).stream()
+            .filter(problem -> rules.fires(problem.kind().configName()))
+            .toList();
+    long nowMs = Clock.SYSTEM.wallClockMs();
+    for (AlertTracker.Transition transition :
+        tracker.update(problems, snapshot::isChecked, otherSender == null, nowMs)) {
+      webhook.submit(AlertNotification.of(transition, clusterId, nowMs));
+    }
+    alerts = tracker.alerts();
+  }
+
+  private void electSender(List<BrokerHealth> brokers) {
+    ConsoleKafkaAccess access = Objects.requireNonNull(cluster.config().kafka());
+    if (rules.alwaysSends() || access.listenerName() == null) {
+      return;
+    }
+    Integer sender = otherSender(brokers, cluster.servers().brokerAddresses(access.listenerName()));
+    if (sender != null && !sender.equals(otherSender)) {
+      log.info(
+          "The console of the broker with the lowest id sends the alerts. If that broker has no"
+              + " webhook, set castellan.console.alert.sender=always on this one senderId={}",
+          sender);
+    }
+    otherSender = sender;
+  }
+
+  /**
+   * Returns the lowest id among the brokers that respond, or null if that is the local broker. If
+   * none responds, every console sends, because a repeated alert is better than none.
+   *
+   * @param brokers sorted by id
+   * @param localAddresses the local broker's advertised address first; empty while it is down
+   */
+  static @Nullable Integer otherSender(List<BrokerHealth> brokers, List<HostPort> localAddresses) {
+    for (BrokerHealth broker : brokers) {
+      if (broker.status() == BrokerHealth.Status.UP) {
+        boolean isLocal =
+            !localAddresses.isEmpty() && localAddresses.get(0).toString().equals(broker.address());
+        return isLocal ? null : broker.id();
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public void close() {
+    webhook.close();
+    inspector.close();
+  }
+}

@@ -1,0 +1,103 @@
+package io.castellan.server.console.health;
+
+import static io.castellan.server.console.health.ProblemKind.GROWING_LAG;
+import static io.castellan.server.console.health.ProblemKind.HIGH_LAG;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.ResourcePermissions;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.history.ClusterHistory;
+import io.castellan.server.console.history.ClusterSample;
+import io.castellan.server.console.history.LagGrowth;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the groups' lag from the history, limited to the groups and topics a user may describe. */
+final class GroupLagLookup {
+  /** Lag must grow for this many samples, so that one burst of records is not a problem. */
+  private static final int GROWTH_SAMPLES = 10;
+
+  private static final long MAX_WINDOW_MS = Duration.ofMinutes(30).toMillis();
+
+  private final ConsoleConfig config;
+  private final ClusterHistory history;
+
+  GroupLagLookup(ConsoleConfig config, ClusterHistory history) {
+    this.config = config;
+    this.history = history;
+  }
+
+  /**
+   * Returns the lag of each group, or null if it is not known.
+   *
+   * @param metadata the topics that the user may describe
+   */
+  @Nullable List<GroupLag> fetch(
+      KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedCheck> skipped) {
+    ClusterSample sample = history.latestSample();
+    String unavailable = history.reasonUnavailable();
+    if (sample == null) {
+      String reason = Objects.requireNonNullElse(unavailable, "There is no current sample yet.");
+      skipped.add(new SkippedCheck("Lag", reason, HIGH_LAG, GROWING_LAG));
+      return null;
+    }
+    Set<String> groups = sample.lags().keySet();
+    if (Objects.requireNonNull(config.kafka()).restrictsAccess()) {
+      try {
+        groups = ResourcePermissions.describableGroups(kafka, groups);
+      } catch (ConsoleException e) {
+        skipped.add(new SkippedCheck("Lag", e.getMessage(), HIGH_LAG, GROWING_LAG));
+        return null;
+      }
+    }
+    if (!sample.warnings().isEmpty()) {
+      // The warnings are not shown, because they may name groups that this user may not see.
+      skipped.add(
+          new SkippedCheck(
+              "The lag of some groups", "The last sample is incomplete.", HIGH_LAG, GROWING_LAG));
+    }
+    if (unavailable != null) {
+      skipped.add(new SkippedCheck("Growing lag", unavailable, GROWING_LAG));
+    }
+    return lags(sample, groups, metadata);
+  }
+
+  private List<GroupLag> lags(
+      ClusterSample sample, Set<String> groups, Metadata.Response metadata) {
+    Set<String> topics =
+        metadata.topics().stream().map(t -> String.valueOf(t.name())).collect(Collectors.toSet());
+    long windowMs = Math.min(GROWTH_SAMPLES * config.history().intervalMs(), MAX_WINDOW_MS);
+    Map<String, Long> growth = new HashMap<>();
+    for (LagGrowth growing : history.growingLags(Duration.ofMillis(windowMs))) {
+      if (topics.contains(growing.topic())) {
+        growth.merge(growing.group(), growing.toLag() - growing.fromLag(), Long::sum);
+      }
+    }
+    List<GroupLag> lags = new ArrayList<>();
+    for (String group : new TreeSet<>(groups)) {
+      long lag =
+          sample.lags().getOrDefault(group, Map.of()).entrySet().stream()
+              .filter(byTopic -> topics.contains(byTopic.getKey()))
+              .mapToLong(Map.Entry::getValue)
+              .sum();
+      lags.add(
+          new GroupLag(
+              group,
+              lag,
+              growth.getOrDefault(group, 0L),
+              windowMs,
+              config.alerts().lagThreshold(group)));
+    }
+    return lags;
+  }
+}

@@ -1,0 +1,254 @@
+package io.castellan.server.console.health;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeProducers;
+import io.castellan.kafka.protocol.message.DescribeTransactions;
+import io.castellan.kafka.protocol.message.ListTransactions;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.ConfigResource;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.lane.Clock;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds hanging transactions as {@code kafka-transactions.sh find-hanging} does (KIP-664): a
+ * transaction hangs if its last write to a partition is older than the maximum transaction timeout,
+ * and its coordinator does not list that partition. Results are cached. Thread-safe.
+ */
+final class HangingTransactionFinder {
+  private static final long CACHE_MS = 60_000;
+
+  /** For a failure or a finding, so that the page soon shows the effect of an operator's fix. */
+  private static final long SHORT_CACHE_MS = 10_000;
+
+  /** The default of {@code transaction.max.timeout.ms}, and of the tool. */
+  private static final long DEFAULT_MAX_TIMEOUT_MS = 900_000;
+
+  private static final int MAX_PARTITIONS = 500;
+  private static final int MAX_CANDIDATES = 1_000;
+
+  /**
+   * The outcome of one search.
+   *
+   * @param gap why the search was incomplete, or null
+   * @param failed whether the gap is temporary and may hide any transaction
+   */
+  private record Result(
+      List<HangingTransaction> found, @Nullable String gap, boolean failed, long expiresAtMs) {}
+
+  private volatile Result cached = new Result(List.of(), null, false, Long.MIN_VALUE);
+
+  /**
+   * Returns the hanging transactions in the topics of the metadata.
+   *
+   * @param reachable the brokers that have just responded to another request
+   */
+  List<HangingTransaction> find(
+      KafkaClusterClient kafka,
+      Metadata.Response metadata,
+      List<Integer> reachable,
+      List<SkippedCheck> skipped) {
+    Result result = cached;
+    if (reachable.isEmpty() || reachable.size() < metadata.brokers().size()) {
+      // The coordinator of an open transaction may be the broker that does not respond.
+      result = new Result(result.found(), "This needs a response from every broker.", true, 0);
+    } else if (Clock.SYSTEM.monotonicMs() >= result.expiresAtMs()) {
+      result = search(kafka, metadata, reachable);
+      cached = result;
+    }
+    if (result.gap() != null) {
+      skipped.add(
+          result.failed()
+              ? new SkippedCheck("Transactions", result.gap(), ProblemKind.HANGING_TRANSACTIONS)
+              : new SkippedCheck("Some transactions", result.gap()));
+    }
+    Set<String> visibleTopics =
+        metadata.topics().stream().map(t -> String.valueOf(t.name())).collect(Collectors.toSet());
+    return result.found().stream()
+        .filter(transaction -> visibleTopics.contains(transaction.partition().topic()))
+        .toList();
+  }
+
+  private static Result search(
+      KafkaClusterClient kafka, Metadata.Response metadata, List<Integer> brokers) {
+    List<String> gaps = new ArrayList<>();
+    List<HangingTransaction> found = new ArrayList<>();
+    try {
+      Map<Integer, List<PartitionId>> open = withOpenTransactions(kafka, metadata, gaps::add);
+      if (!open.isEmpty()) {
+        long idleSinceMs = Clock.SYSTEM.wallClockMs() - maxTimeoutMs(kafka, brokers.get(0));
+        List<HangingTransaction> idle = idleTransactions(kafka, open, idleSinceMs, gaps::add);
+        found.addAll(idle.isEmpty() ? idle : unknownToCoordinators(kafka, brokers, idle));
+      }
+    } catch (ConsoleException e) {
+      return new Result(
+          List.of(), e.getMessage(), true, Clock.SYSTEM.monotonicMs() + SHORT_CACHE_MS);
+    }
+    found.sort(Comparator.comparing(HangingTransaction::partition));
+    return new Result(
+        found,
+        gaps.isEmpty() ? null : gaps.get(0),
+        false,
+        Clock.SYSTEM.monotonicMs() + (found.isEmpty() ? CACHE_MS : SHORT_CACHE_MS));
+  }
+
+  /**
+   * Returns, by leader, the partitions whose last stable offset is below the high watermark. This
+   * avoids listing the producers of every partition, which can be very many.
+   */
+  private static Map<Integer, List<PartitionId>> withOpenTransactions(
+      KafkaClusterClient kafka, Metadata.Response metadata, Consumer<String> onGap) {
+    // In this order, records that arrive in between do not look like an open transaction.
+    Map<PartitionId, Long> highWatermarks =
+        PartitionOffsetLookup.fetch(
+            kafka, metadata.topics(), PartitionOffsetLookup.LATEST, HangingTransactionFinder::fail);
+    Map<PartitionId, Long> lastStable =
+        PartitionOffsetLookup.fetchLastStable(
+            kafka, metadata.topics(), HangingTransactionFinder::fail);
+    record Blocked(PartitionId id, int leader, long records) {}
+    List<Blocked> blocked = new ArrayList<>();
+    for (Metadata.Response.Topic topic : metadata.topics()) {
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        PartitionId id = new PartitionId(String.valueOf(topic.name()), partition.partitionIndex());
+        long highWatermark = highWatermarks.getOrDefault(id, 0L);
+        long records = highWatermark - lastStable.getOrDefault(id, highWatermark);
+        if (records > 0) {
+          blocked.add(new Blocked(id, partition.leaderId(), records));
+        }
+      }
+    }
+    if (blocked.size() > MAX_PARTITIONS) {
+      onGap.accept(
+          "Only the " + MAX_PARTITIONS + " partitions with the most unstable records are checked.");
+    }
+    return blocked.stream()
+        .sorted(Comparator.comparingLong(Blocked::records).reversed())
+        .limit(MAX_PARTITIONS)
+        .collect(
+            Collectors.groupingBy(
+                Blocked::leader, Collectors.mapping(Blocked::id, Collectors.toList())));
+  }
+
+  private static void fail(String brokerFailure) {
+    throw ConsoleException.unavailable(brokerFailure);
+  }
+
+  private static long maxTimeoutMs(KafkaClusterClient kafka, int brokerId) {
+    try {
+      for (ConfigResource.ConfigEntry entry : ConfigResource.broker(brokerId).describe(kafka)) {
+        if (entry.name().equals("transaction.max.timeout.ms") && entry.value() != null) {
+          return Long.parseLong(entry.value().strip());
+        }
+      }
+    } catch (ConsoleException notPermitted) {
+      // Reading a broker's config needs DescribeConfigs permission, which the search does not.
+    }
+    return DEFAULT_MAX_TIMEOUT_MS;
+  }
+
+  /** Returns the open transactions whose last write was before the given time. */
+  private static List<HangingTransaction> idleTransactions(
+      KafkaClusterClient kafka,
+      Map<Integer, List<PartitionId>> partitionsByLeader,
+      long idleSinceMs,
+      Consumer<String> onGap) {
+    Map<Integer, KafkaCall<?, DescribeProducers.Response>> calls = new HashMap<>();
+    partitionsByLeader.forEach((leader, ids) -> calls.put(leader, describeProducers(ids)));
+    List<HangingTransaction> idle = new ArrayList<>();
+    for (DescribeProducers.Response response :
+        kafka.sendToEach(calls, HangingTransactionFinder::fail).values()) {
+      for (DescribeProducers.Response.TopicResponse topic : response.topics()) {
+        for (DescribeProducers.Response.PartitionResponse partition : topic.partitions()) {
+          PartitionId id = new PartitionId(topic.name(), partition.partitionIndex());
+          if (partition.errorCode() != 0) {
+            onGap.accept(
+                KafkaErrors.describe(partition.errorCode(), null, "list the producers of " + id));
+          }
+          for (DescribeProducers.Response.ProducerState producer : partition.activeProducers()) {
+            if (producer.currentTxnStartOffset() >= 0
+                && producer.lastTimestamp() < idleSinceMs
+                && idle.size() < MAX_CANDIDATES) {
+              idle.add(
+                  new HangingTransaction(
+                      id, producer.producerId(), producer.currentTxnStartOffset()));
+            }
+          }
+        }
+      }
+    }
+    return idle;
+  }
+
+  private static KafkaCall<?, DescribeProducers.Response> describeProducers(List<PartitionId> ids) {
+    Map<String, List<Integer>> byTopic = new TreeMap<>();
+    ids.forEach(
+        id -> byTopic.computeIfAbsent(id.topic(), topic -> new ArrayList<>()).add(id.partition()));
+    List<DescribeProducers.Request.TopicRequest> topics = new ArrayList<>();
+    byTopic.forEach(
+        (topic, indexes) -> topics.add(new DescribeProducers.Request.TopicRequest(topic, indexes)));
+    return KafkaCall.of(new DescribeProducers.Request(topics), DescribeProducers.Response.class);
+  }
+
+  /**
+   * Returns the candidates that are not part of any coordinator's transaction.
+   *
+   * @throws ConsoleException if a coordinator does not respond, so that nothing can be concluded
+   */
+  private static List<HangingTransaction> unknownToCoordinators(
+      KafkaClusterClient kafka, List<Integer> brokers, List<HangingTransaction> candidates) {
+    List<Long> producerIds =
+        candidates.stream().map(HangingTransaction::producerId).distinct().toList();
+    ListTransactions.Request list = new ListTransactions.Request(List.of(), producerIds, -1, null);
+    record Enlisted(long producerId, PartitionId partition) {}
+    Set<Enlisted> enlisted = new HashSet<>();
+    for (int broker : brokers) {
+      ListTransactions.Response listed =
+          kafka.send(broker, KafkaCall.of(list, ListTransactions.Response.class));
+      KafkaErrors.check(listed.errorCode(), null, "list the transactions of broker " + broker);
+      for (DescribeTransactions.Response.TransactionState state : describe(kafka, broker, listed)) {
+        if (state.errorCode() != ErrorCode.TRANSACTIONAL_ID_NOT_FOUND.code()) {
+          KafkaErrors.check(state.errorCode(), null, "describe a transaction");
+        }
+        for (DescribeTransactions.Response.TopicData topic : state.topics()) {
+          for (int index : topic.partitions()) {
+            enlisted.add(new Enlisted(state.producerId(), new PartitionId(topic.topic(), index)));
+          }
+        }
+      }
+    }
+    return candidates.stream()
+        .filter(open -> !enlisted.contains(new Enlisted(open.producerId(), open.partition())))
+        .toList();
+  }
+
+  private static List<DescribeTransactions.Response.TransactionState> describe(
+      KafkaClusterClient kafka, int coordinator, ListTransactions.Response listed) {
+    List<String> ids =
+        listed.transactionStates().stream()
+            .map(ListTransactions.Response.TransactionState::transactionalId)
+            .toList();
+    return ids.isEmpty()
+        ? List.of()
+        : kafka
+            .send(
+                coordinator,
+                KafkaCall.of(
+                    new DescribeTransactions.Request(ids), DescribeTransactions.Response.class))
+            .transactionStates();
+  }
+}

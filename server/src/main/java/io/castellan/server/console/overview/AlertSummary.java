@@ -1,0 +1,80 @@
+package io.castellan.server.console.overview;
+
+import io.castellan.server.config.ConsoleAlertConfig;
+import io.castellan.server.console.alerts.Alert;
+import io.castellan.server.console.alerts.AlertMonitor;
+import io.castellan.server.console.health.ClusterSnapshot;
+import io.castellan.server.console.health.GroupLag;
+import io.castellan.server.console.health.Problem;
+import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.web.Description;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The current alerts and the alert rules, as far as one user may see them. */
+public record AlertSummary(
+    @Description("The oldest first") List<CurrentAlert> current,
+    @Description("Needs Describe on the cluster") @Nullable Rules rules) {
+
+  /** An alert. It names no topics, because it was detected with the console's own credentials. */
+  public record CurrentAlert(
+      String id,
+      ProblemKind kind,
+      String subject,
+      @Description("False while the problem has not lasted for the hold time") boolean firing,
+      @Description("When the problem was first seen, in milliseconds since the epoch")
+          long sinceMs) {}
+
+  /** The configured rules and the state of the delivery, without the webhook's URL. */
+  public record Rules(
+      List<ProblemKind> kinds,
+      List<ConsoleAlertConfig.LagThreshold> lagThresholds,
+      long holdMs,
+      @Description("The broker whose console sends the alerts; null if this console does")
+          @Nullable Integer senderId,
+      @Description("Why the latest notification was dropped") @Nullable String deliveryFailure) {}
+
+  /**
+   * Returns what a user may see.
+   *
+   * @param snapshot the cluster as that user sees it
+   * @param problems the problems in that snapshot
+   */
+  static AlertSummary of(
+      AlertMonitor monitor,
+      ConsoleAlertConfig config,
+      ClusterSnapshot snapshot,
+      List<Problem> problems) {
+    Set<String> visibleProblems = problems.stream().map(Problem::id).collect(Collectors.toSet());
+    List<GroupLag> lags = snapshot.kafka() == null ? null : snapshot.kafka().lags();
+    Set<String> visibleGroups =
+        lags == null ? Set.of() : lags.stream().map(GroupLag::group).collect(Collectors.toSet());
+    List<CurrentAlert> current = new ArrayList<>();
+    for (Alert alert : monitor.alerts()) {
+      Problem problem = alert.problem();
+      boolean maySeeSubject =
+          snapshot.mayDescribeCluster()
+              && (!problem.kind().isPerGroup() || visibleGroups.contains(problem.subject()));
+      if (maySeeSubject || visibleProblems.contains(problem.id())) {
+        current.add(
+            new CurrentAlert(
+                problem.id(), problem.kind(), problem.subject(), alert.firing(), alert.sinceMs()));
+      }
+    }
+    if (!snapshot.mayDescribeCluster()) {
+      return new AlertSummary(current, null);
+    }
+    return new AlertSummary(
+        current,
+        new Rules(
+            Arrays.stream(ProblemKind.values()).filter(k -> config.fires(k.configName())).toList(),
+            config.lagThresholds(),
+            config.holdMs(),
+            monitor.otherSender(),
+            monitor.lastDeliveryFailure()));
+  }
+}

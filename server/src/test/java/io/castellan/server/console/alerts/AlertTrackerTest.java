@@ -1,0 +1,119 @@
+package io.castellan.server.console.alerts;
+
+import static io.castellan.server.console.health.ProblemKind.BROKER_DOWN;
+import static io.castellan.server.console.health.ProblemKind.HIGH_LAG;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.HostPort;
+import io.castellan.server.console.health.BrokerHealth;
+import io.castellan.server.console.health.BrokerHealth.Status;
+import io.castellan.server.console.health.Problem;
+import io.castellan.server.console.health.ProblemKind;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class AlertTrackerTest {
+  private static final List<Problem> DOWN = List.of(problem(BROKER_DOWN, "3"));
+  private static final List<Problem> NONE = List.of();
+
+  private final AlertTracker tracker = new AlertTracker(60);
+  private boolean isSender = true;
+  private boolean wasChecked = true;
+
+  @Test
+  void alertFiresOnceAfterTheHoldTimeAndResolvesOnce() {
+    assertEquals(List.of(), update(0, DOWN));
+    assertEquals(List.of(), update(59, DOWN));
+    assertEquals(List.of("firing broker_down:3"), update(60, DOWN));
+    assertEquals(List.of(), update(90, DOWN));
+    assertEquals(List.of("resolved broker_down:3"), update(120, NONE));
+    assertEquals(List.of(), update(150, NONE));
+  }
+
+  @Test
+  void interruptionRestartsTheHoldTime() {
+    update(0, DOWN);
+
+    assertEquals(List.of(), update(30, NONE));
+    assertEquals(List.of(), update(60, DOWN));
+    assertEquals(List.of("firing broker_down:3"), update(120, DOWN));
+  }
+
+  @Test
+  void alertDoesNotResolveWhileItsCheckCannotRun() {
+    update(0, DOWN);
+    update(60, DOWN);
+
+    wasChecked = false;
+    assertEquals(List.of(), update(90, NONE));
+    wasChecked = true;
+    assertEquals(List.of(), update(120, DOWN));
+  }
+
+  @Test
+  void consoleThatIsNotTheSenderTracksAlertsSilently() {
+    isSender = false;
+    update(0, DOWN);
+
+    assertEquals(List.of(), update(60, DOWN));
+    assertTrue(tracker.alerts().get(0).firing());
+    assertEquals(List.of(), update(90, NONE));
+  }
+
+  @Test
+  void consoleThatTakesOverAnnouncesAnAlertAndLaterItsEnd() {
+    isSender = false;
+    update(0, DOWN);
+    update(60, DOWN);
+
+    isSender = true;
+    assertEquals(List.of("firing broker_down:3"), update(90, DOWN));
+    isSender = false;
+    assertEquals(List.of("resolved broker_down:3"), update(120, NONE));
+  }
+
+  @Test
+  void manyLaggingGroupsDoNotCrowdOutAnotherKind() {
+    List<Problem> problems = new ArrayList<>();
+    for (int i = 0; i < 1_000; i++) {
+      problems.add(problem(HIGH_LAG, "group" + i));
+    }
+    problems.addAll(DOWN);
+    update(0, problems);
+
+    List<String> sent = update(60, problems);
+
+    assertEquals(AlertTracker.MAX_ALERTS_PER_KIND + 1, sent.size());
+    assertTrue(sent.contains("firing broker_down:3"));
+  }
+
+  @Test
+  void senderIsTheLowestBrokerThatRespondsOrEveryoneIfNoneDoes() {
+    List<BrokerHealth> brokers =
+        List.of(broker(1, Status.UNREACHABLE), broker(2, Status.UP), broker(3, Status.UP));
+
+    assertNull(AlertMonitor.otherSender(brokers, List.of(new HostPort("host2", 9092))));
+    assertEquals(2, AlertMonitor.otherSender(brokers, List.of(new HostPort("host3", 9092))));
+    assertEquals(2, AlertMonitor.otherSender(brokers, List.of()));
+    assertNull(AlertMonitor.otherSender(List.of(), List.of(new HostPort("host3", 9092))));
+  }
+
+  static Problem problem(ProblemKind kind, String subject) {
+    return new Problem(
+        kind, subject, Problem.Severity.WARNING, subject, "Impact.", "Remedy.", null, List.of(), 0);
+  }
+
+  private static BrokerHealth broker(int id, Status status) {
+    return new BrokerHealth(id, status, "host" + id + ":9092", null, null, 0, 0, List.of());
+  }
+
+  private List<String> update(long nowMs, List<Problem> problems) {
+    return tracker.update(problems, kind -> wasChecked, isSender, nowMs).stream()
+        .map(
+            change -> (change.resolved() ? "resolved " : "firing ") + change.alert().problem().id())
+        .toList();
+  }
+}

@@ -1,0 +1,121 @@
+package io.castellan.server.console.alerts;
+
+import static io.castellan.server.console.ConsoleHttpClient.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.console.health.ProblemKind;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(120)
+class WebhookSenderTest {
+  private static final Duration NEVER = Duration.ofHours(1);
+
+  private final WebhookReceiver receiver;
+
+  WebhookSenderTest() throws IOException {
+    receiver = new WebhookReceiver();
+  }
+
+  @AfterEach
+  void stopReceiver() {
+    receiver.close();
+  }
+
+  @Test
+  void groupIdCannotMentionOrLinkInSlack() throws Exception {
+    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+      sender.submit(notification("<!channel> & \"all\""));
+
+      assertEquals(
+          "[WARNING] &lt;!channel&gt; &amp; \"all\" (cluster c1)\nImpact.\nRemedy.",
+          receiver.take().body().get("text").asText());
+    }
+  }
+
+  @Test
+  void userInfoOfTheUrlIsSentAsBasicCredentials() throws Exception {
+    try (WebhookSender sender = sender(receiver.url().replace("//", "//ops:p%40ss@"), NEVER)) {
+      sender.submit(notification("a"));
+
+      assertEquals("Basic b3BzOnBAc3M=", receiver.take().authorization());
+    }
+  }
+
+  @Test
+  void serverErrorIsRetriedALimitedNumberOfTimesAndOrderIsKept() throws Exception {
+    receiver.respondWith(Collections.nCopies(WebhookSender.MAX_ATTEMPTS, 503));
+    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+      sender.submit(notification("first"));
+      sender.submit(notification("second"));
+
+      for (int i = 0; i < WebhookSender.MAX_ATTEMPTS; i++) {
+        assertEquals("first", nextSummary());
+      }
+      assertEquals("second", nextSummary());
+    }
+  }
+
+  @Test
+  void redirectIsNeitherFollowedNorRetried() throws Exception {
+    receiver.respondWith(List.of(307));
+    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+      sender.submit(notification("first"));
+      await(() -> sender.lastFailure() != null);
+      assertEquals("HTTP status 307; redirects are not followed", sender.lastFailure());
+
+      sender.submit(notification("second"));
+      assertEquals("first", nextSummary());
+      assertEquals("second", nextSummary());
+      await(() -> sender.lastFailure() == null);
+    }
+  }
+
+  @Test
+  void receiverThatNeverRespondsIsGivenUp() throws Exception {
+    receiver.respondWith(
+        Collections.nCopies(WebhookSender.MAX_ATTEMPTS, WebhookReceiver.NO_RESPONSE));
+    try (WebhookSender sender = sender(receiver.url(), Duration.ofMillis(20))) {
+      sender.submit(notification("a"));
+
+      await(() -> sender.lastFailure() != null);
+      assertEquals("no complete response within 20 ms", sender.lastFailure());
+    }
+  }
+
+  @Test
+  void stuckReceiverFillsTheQueueWithoutBlockingTheCaller() throws Exception {
+    receiver.respondWith(List.of(WebhookReceiver.NO_RESPONSE));
+    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+      sender.submit(notification("stuck"));
+      receiver.take();
+
+      for (int i = 0; i < WebhookSender.MAX_QUEUED; i++) {
+        assertTrue(sender.submit(notification("queued")));
+      }
+      assertFalse(sender.submit(notification("dropped")));
+    }
+  }
+
+  private String nextSummary() throws InterruptedException {
+    return receiver.take().body().get("summary").asText();
+  }
+
+  private static WebhookSender sender(String url, Duration timeout) {
+    return new WebhookSender(URI.create(url), timeout, new RetryBackoff(1, 1));
+  }
+
+  private static AlertNotification notification(String group) {
+    Alert alert = new Alert(AlertTrackerTest.problem(ProblemKind.HIGH_LAG, group), 0, true, true);
+    return AlertNotification.of(new AlertTracker.Transition(alert, false), "c1", 0);
+  }
+}
