@@ -15,7 +15,7 @@
       @template.components.stat(label = "Running", value = running + " of " + model.brokers().size())
       @template.components.stat(label = "Replicas", value = number(model.brokers().stream().mapToInt(BrokerList.BrokerSummary::replicas).sum()))
       @template.components.stat(label = "Replicas out of sync", value = number(model.brokers().stream().mapToInt(BrokerList.BrokerSummary::outOfSyncReplicas).sum()))
-      @template.components.stat(label = "Leaders to elect", value = number(model.electablePartitions()), detail = "Preferred and in sync, but not leading")
+      @template.components.stat(label = "Preferred leaders to elect", value = number(model.electablePartitions()))
     </dl>
     <section class="card">
       <div class="table-scroll" tabindex="0">

@@ -1,12 +1,11 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.ApiKey;
-import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.LogDirUsage;
+import io.castellan.server.console.client.SupportedApis;
 import io.castellan.server.console.web.ConsoleSession;
 import io.castellan.server.console.web.Description;
 import io.castellan.server.console.web.NoParameters;
@@ -117,12 +116,6 @@ public record BrokerList(
    * supporting UpdateMetadata, which only a controller elected through ZooKeeper sends.
    */
   private static boolean reportsRealController(KafkaClusterClient kafka) {
-    return kafka
-        .sendToAnyBroker(
-            KafkaCall.of(new ApiVersions.Request("", "", null, -1), ApiVersions.Response.class)
-                .versions(0, 0))
-        .apiKeys()
-        .stream()
-        .anyMatch(api -> api.apiKey() == ApiKey.UPDATE_METADATA.id());
+    return SupportedApis.include(kafka, ApiKey.UPDATE_METADATA);
   }
 }

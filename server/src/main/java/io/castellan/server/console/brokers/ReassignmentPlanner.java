@@ -123,7 +123,7 @@ final class ReassignmentPlanner {
         BrokerState target = bestNewBroker(partition);
         if (target == null) {
           throw ConsoleException.conflict(
-              "Topic %s has replication factor %d, but only %s would remain. Add a broker first."
+              "Topic %s has replication factor %d, but the drain would leave %s. Add a broker first."
                   .formatted(
                       partition.id.topic(),
                       partition.original.size(),

@@ -18,7 +18,7 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
   private static final String SOFTWARE_NAME = "castellan-console";
 
   /** The first ApiVersions version in which a client states its software (KIP-511). */
-  private static final int API_VERSIONS_WITH_SOFTWARE = 3;
+  static final int API_VERSIONS_WITH_SOFTWARE = 3;
 
   private final InterBrokerClient client;
 
@@ -76,15 +76,19 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
             });
   }
 
-  private CompletableFuture<ApiVersions.Response> sendApiVersions(int version) {
+  static ApiVersions.Request apiVersionsRequest() {
     String softwareVersion =
         CastellanVersion.TEXT.isEmpty()
             ? "unknown"
             : CastellanVersion.TEXT.replaceAll("[^A-Za-z0-9.]+", "-");
+    return new ApiVersions.Request(SOFTWARE_NAME, softwareVersion, null, -1);
+  }
+
+  private CompletableFuture<ApiVersions.Response> sendApiVersions(int version) {
     return send(
         ApiKey.API_VERSIONS,
         version,
-        new ApiVersions.Request(SOFTWARE_NAME, softwareVersion, null, -1),
+        apiVersionsRequest(),
         ApiVersions.Response.class,
         Function.identity());
   }

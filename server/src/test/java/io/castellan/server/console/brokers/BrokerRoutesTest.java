@@ -156,6 +156,8 @@ class BrokerRoutesTest {
     int row = clients.findValuesAsText("name").indexOf("apache-kafka-java");
     assertTrue(clients.findValuesAsText("version").get(row).matches("\\d+\\.\\d+\\.\\d+"));
     console.get("/brokers/2/clients").expect(200).expectText("castellan-console");
+    console.get("/brokers").expect(200); // Repeats the ApiVersions request to broker 1.
+    console.get("/brokers/1/clients").expectText("castellan-console");
   }
 
   @Test

@@ -102,7 +102,7 @@ class ReassignmentPlannerTest {
             ConsoleException.class, () -> ReassignmentPlanner.drain(brokers(2, 0), assignment));
 
     assertEquals(
-        "Topic orders has replication factor 3, but only 2 brokers would remain. Add a broker first.",
+        "Topic orders has replication factor 3, but the drain would leave 2 brokers. Add a broker first.",
         refusal.getMessage());
   }
 

@@ -1,0 +1,23 @@
+package io.castellan.server.console.client;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+
+/** Finds out which requests a cluster supports. This needs no permission. */
+public final class SupportedApis {
+  private SupportedApis() {}
+
+  /** Returns whether any one broker of the cluster lists the API in its ApiVersions response. */
+  public static boolean include(KafkaClusterClient kafka, ApiKey api) {
+    // A broker takes a connection's client software from its latest ApiVersions request, so this
+    // one must name the console too.
+    return kafka
+        .sendToAnyBroker(
+            KafkaCall.of(
+                    NegotiatingBrokerConnection.apiVersionsRequest(), ApiVersions.Response.class)
+                .versions(0, NegotiatingBrokerConnection.API_VERSIONS_WITH_SOFTWARE))
+        .apiKeys()
+        .stream()
+        .anyMatch(range -> range.apiKey() == api.id());
+  }
+}
