@@ -41,7 +41,8 @@
     @if(consumes)@template.groups.partitions(page = page, input = input, model = model)@endif
     @template.groups.members(page = page, members = model.members())
   `)
-  @if(consumes && model.type() != GroupType.ZOOKEEPER)
+  <%-- History is recorded only for groups in Kafka, and an empty parameter would select all. --%>
+  @if(consumes && model.type() != GroupType.ZOOKEEPER && !model.id().isEmpty())
     @template.components.chartPanel(page = page, content = @`
       @template.components.chart(title = "Lag", metric = "lag", group = model.id())
     `)

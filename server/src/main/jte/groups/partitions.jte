@@ -24,11 +24,11 @@
         <tr>
           @template.components.sortHeader(page = page, label = "Topic", key = SortKey.PARTITION, active = input.sort() != SortKey.LAG, ascending = true)
           <th scope="col" class="numeric">Partition</th>
-          <th scope="col">Consumer</th>
           <th scope="col" class="numeric">${model.type() == GroupType.SHARE ? "Start offset" : "Committed offset"}</th>
           <th scope="col" class="numeric">End offset</th>
           @template.components.sortHeader(page = page, label = "Lag", key = SortKey.LAG, active = input.sort() == SortKey.LAG, numeric = true)
           <th scope="col" class="numeric">Time lag</th>
+          <th scope="col">Consumer</th>
         </tr>
         </thead>
         <tbody>
@@ -36,7 +36,6 @@
           <tr>
             <th scope="row" class="wrap"><a href="${Urls.path("topics", partition.topic())}">${partition.topic()}</a></th>
             <td class="numeric">${partition.partition()}</td>
-            <td class="wrap">${list(partition.consumers())}</td>
             <td class="numeric">
               @if(partition.outOfRange())<span class="badge warning" title="The log does not contain this offset, so a consumer starts where auto.offset.reset says.">Out of range</span>@endif
               ${number(partition.committedOffset())}
@@ -44,6 +43,7 @@
             <td class="numeric">${number(partition.endOffset())}</td>
             <td class="numeric">${number(partition.lag())}</td>
             <td class="numeric" title="${partition.lagEstimated() ? "Estimated from offset lookups by time, without reading the record." : null}">${partition.timeLagText()}</td>
+            <td class="wrap">${list(partition.consumers())}</td>
           </tr>
         @endfor
         </tbody>

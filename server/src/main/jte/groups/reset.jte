@@ -78,8 +78,8 @@
                 <td class="numeric"><strong>${number(change.newOffset())}</strong></td>
                 <td>
                   @if(change.currentOffset() == null)<span class="muted">First offset</span>
-                  @elseif(change.newOffset() > change.currentOffset())<span class="badge warning">Skips ${number(change.newOffset() - change.currentOffset())}</span>
-                  @elseif(change.newOffset() < change.currentOffset())<span class="badge accent">Repeats ${number(change.currentOffset() - change.newOffset())}</span>
+                  @elseif(change.newOffset() > change.currentOffset())<span class="badge warning">Forward by ${number(change.newOffset() - change.currentOffset())}</span>
+                  @elseif(change.newOffset() < change.currentOffset())<span class="badge accent">Back by ${number(change.currentOffset() - change.newOffset())}</span>
                   @else<span class="muted">No change</span>@endif
                 </td>
                 <td class="numeric">${number(change.newLag())}</td>

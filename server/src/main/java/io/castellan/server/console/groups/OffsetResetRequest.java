@@ -1,11 +1,10 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.TimeParameter;
 import io.castellan.server.console.web.Description;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDateTime;
-import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Objects;
@@ -40,7 +39,7 @@ public record OffsetResetRequest(
     if (topic == null && !partitions.isEmpty()) {
       throw ConsoleException.badRequest("Choose the topic that the partitions belong to.");
     } else if (to == Target.TIME) {
-      parseTime(time);
+      TimeParameter.parse(Objects.requireNonNullElse(time, ""));
     } else if (to == Target.OFFSET && (offset == null || offset < 0)) {
       throw ConsoleException.badRequest("offset is required, and must be 0 or more.");
     } else if (to == Target.SHIFT && shiftBy == null) {
@@ -61,28 +60,6 @@ public record OffsetResetRequest(
   }
 
   long timeMs() {
-    return parseTime(time);
-  }
-
-  private static long parseTime(@Nullable String time) {
-    String text = Objects.requireNonNullElse(time, "").strip().replace(' ', 'T');
-    long millis;
-    try {
-      if (text.matches("\\d{1,18}")) {
-        millis = Long.parseLong(text);
-      } else if (text.matches(".*T.*[Zz+-].*")) {
-        millis = OffsetDateTime.parse(text).toInstant().toEpochMilli();
-      } else {
-        millis = LocalDateTime.parse(text).toInstant(ZoneOffset.UTC).toEpochMilli();
-      }
-    } catch (DateTimeException | ArithmeticException e) {
-      millis = -1;
-    }
-    // ListOffsets gives negative timestamps special meanings.
-    if (millis < 0) {
-      throw ConsoleException.badRequest(
-          "time must be a date and time from 1970 on, such as 2026-01-31T08:00:00Z, or milliseconds since 1970.");
-    }
-    return millis;
+    return TimeParameter.parse(Objects.requireNonNull(time));
   }
 }
