@@ -16,9 +16,8 @@ import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +36,9 @@ public final class ConsoleServer implements AutoCloseable {
   private static final int WORKER_THREADS = 6;
   private static final int MAX_WAITING_REQUESTS = 64;
 
+  /** The servers in this process need the remaining file descriptors. */
+  private static final int MAX_CONNECTIONS = 512;
+
   /** Enough for a znode or a record of 1 MiB, which URL encoding can triple. */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
@@ -48,7 +50,9 @@ public final class ConsoleServer implements AutoCloseable {
   private final ConsoleApplication application;
   private final BoundedWorkerPool workers;
   private final BoundedWorkerPool scrapeWorker;
-  private volatile @Nullable HttpListener listener;
+
+  /** A request can arrive before the thread that binds the listener has completed this. */
+  private final CompletableFuture<HttpListener> listener = new CompletableFuture<>();
 
   private ConsoleServer(ConsoleConfig config, LocalServers servers) {
     this.config = config;
@@ -73,10 +77,15 @@ public final class ConsoleServer implements AutoCloseable {
         config.tls() == null ? null : new ListenerTlsMode(TlsContext.open(config.tls()), false);
     ConsoleServer server = new ConsoleServer(config, servers);
     try {
-      server.listener =
+      server.listener.complete(
           server.resources.add(
               HttpListener.bind(
-                  server.transport, config.address(), IDLE_TIMEOUT_MS, tls, server::handle));
+                  server.transport,
+                  config.address(),
+                  IDLE_TIMEOUT_MS,
+                  MAX_CONNECTIONS,
+                  tls,
+                  server::handle)));
     } catch (IOException | RuntimeException e) {
       server.close();
       throw e;
@@ -103,7 +112,7 @@ public final class ConsoleServer implements AutoCloseable {
 
   /** Returns the bound address. */
   public InetSocketAddress address() {
-    return Objects.requireNonNull(listener).address();
+    return listener.join().address();
   }
 
   /** Returns the URL at which a browser on this machine opens the console. */
@@ -134,15 +143,19 @@ public final class ConsoleServer implements AutoCloseable {
               request,
               MAX_BODY_BYTES,
               bodyBudget,
-              body ->
-                  submit(
-                      workers,
-                      request,
-                      () -> application.dispatcher(address().getPort()).handle(request, body)));
+              body -> submit(workers, request, () -> dispatch(request, body)));
         } else {
           request.respond(404, TEXT, "Only /metrics, /health/live and /health/ready are served.\n");
         }
       }
+    }
+  }
+
+  /** Skips a request whose client has disconnected while it waited for a worker. */
+  private void dispatch(HttpRequestContext request, BufferedHttpBody body) {
+    byte[] bytes = body.bytes();
+    if (bytes != null) {
+      application.dispatcher(address().getPort()).handle(request, bytes);
     }
   }
 

@@ -5,20 +5,33 @@ import io.netty.buffer.ByteBufUtil;
 import java.io.ByteArrayOutputStream;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects a small request body in memory. The bodies of all requests share a memory budget, and
- * each holds its share until its response has been written. Owned by the connection's event loop.
+ * each holds its share until its response has been written or its connection has closed.
+ * Thread-safe.
  */
 public final class BufferedHttpBody implements HttpBodyConsumer {
+  /**
+   * The start of each body does not count against the budget, so that stalled uploads cannot block
+   * a login. The listener's connection limit bounds this memory.
+   */
+  static final int UNBUDGETED_BYTES = 16 * 1024;
+
   private final HttpRequestContext request;
   private final int maxBytes;
   private final Semaphore budget;
-  private final Consumer<byte[]> onComplete;
-  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+  private final Consumer<BufferedHttpBody> onComplete;
+
+  /** Null once the request has ended. */
+  private @Nullable ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
   private BufferedHttpBody(
-      HttpRequestContext request, int maxBytes, Semaphore budget, Consumer<byte[]> onComplete) {
+      HttpRequestContext request,
+      int maxBytes,
+      Semaphore budget,
+      Consumer<BufferedHttpBody> onComplete) {
     this.request = request;
     this.maxBytes = maxBytes;
     this.budget = budget;
@@ -33,19 +46,42 @@ public final class BufferedHttpBody implements HttpBodyConsumer {
    * @param onComplete receives the body, on the event loop
    */
   public static void receive(
-      HttpRequestContext request, int maxBytes, Semaphore budget, Consumer<byte[]> onComplete) {
+      HttpRequestContext request,
+      int maxBytes,
+      Semaphore budget,
+      Consumer<BufferedHttpBody> onComplete) {
     BufferedHttpBody body = new BufferedHttpBody(request, maxBytes, budget, onComplete);
-    request.onEnd(() -> budget.release(body.bytes.size()));
+    request.onEnd(body::discard);
     request.receive(body);
   }
 
+  /** Returns the body, or null if the client has disconnected. */
+  public synchronized byte @Nullable [] bytes() {
+    return bytes == null ? null : bytes.toByteArray();
+  }
+
+  private synchronized void discard() {
+    if (bytes != null) {
+      budget.release(permitsFor(bytes.size()));
+      bytes = null;
+    }
+  }
+
+  private static int permitsFor(int bodyBytes) {
+    return Math.max(0, bodyBytes - UNBUDGETED_BYTES);
+  }
+
   @Override
-  public void onChunk(ByteBuf chunk, Runnable next) {
+  public synchronized void onChunk(ByteBuf chunk, Runnable next) {
     try {
-      if (chunk.readableBytes() > maxBytes - bytes.size()) {
+      if (bytes == null) {
+        return;
+      }
+      int size = bytes.size();
+      if (chunk.readableBytes() > maxBytes - size) {
         request.respond(
             413, "text/plain", "The request body is larger than " + maxBytes + " bytes.\n");
-      } else if (!budget.tryAcquire(chunk.readableBytes())) {
+      } else if (!budget.tryAcquire(permitsFor(size + chunk.readableBytes()) - permitsFor(size))) {
         request.respond(503, "text/plain", "Too many large requests are in progress. Try again.\n");
       } else {
         bytes.writeBytes(ByteBufUtil.getBytes(chunk));
@@ -58,7 +94,7 @@ public final class BufferedHttpBody implements HttpBodyConsumer {
 
   @Override
   public void onEnd() {
-    onComplete.accept(bytes.toByteArray());
+    onComplete.accept(this);
   }
 
   @Override

@@ -53,6 +53,24 @@ public final class HttpListener implements AutoCloseable {
       @Nullable ListenerTlsMode tls,
       HttpRequestHandler requestHandler)
       throws IOException {
+    return bind(transport, address, idleMs, Integer.MAX_VALUE, tls, requestHandler);
+  }
+
+  /**
+   * Listens for HTTP, optionally over TLS, with a limit on the number of connections.
+   *
+   * @param maxConnections beyond this number, each new connection closes the oldest one
+   * @throws IOException naming the address, if the port cannot be bound
+   */
+  public static HttpListener bind(
+      NettyTransport transport,
+      InetSocketAddress address,
+      long idleMs,
+      int maxConnections,
+      @Nullable ListenerTlsMode tls,
+      HttpRequestHandler requestHandler)
+      throws IOException {
+    HttpConnectionLimit limit = new HttpConnectionLimit(maxConnections);
     return new HttpListener(
         ServerSocketListener.bind(
             transport,
@@ -61,6 +79,7 @@ public final class HttpListener implements AutoCloseable {
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
+                limit.add(channel);
                 if (tls != null) {
                   tls.prepare(channel, TlsHandshakeListener.NO_OP);
                 }

@@ -1,0 +1,33 @@
+package io.castellan.server.http;
+
+import io.netty.channel.Channel;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * Limits the open connections of a listener by closing the oldest. Refusing new connections instead
+ * would let idle ones block health checks. Thread-safe.
+ */
+final class HttpConnectionLimit {
+  private final int maxConnections;
+  private final Set<Channel> oldestFirst = new LinkedHashSet<>();
+
+  HttpConnectionLimit(int maxConnections) {
+    this.maxConnections = maxConnections;
+  }
+
+  /** Counts a new connection until it closes. */
+  synchronized void add(Channel channel) {
+    oldestFirst.add(channel);
+    channel.closeFuture().addListener(closed -> remove(channel));
+    if (oldestFirst.size() > maxConnections) {
+      Channel oldest = oldestFirst.iterator().next();
+      oldestFirst.remove(oldest);
+      oldest.close();
+    }
+  }
+
+  private synchronized void remove(Channel channel) {
+    oldestFirst.remove(channel);
+  }
+}
