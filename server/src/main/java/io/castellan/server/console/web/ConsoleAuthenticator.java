@@ -4,6 +4,7 @@ import io.castellan.server.config.ConsoleKafkaAccess;
 import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.ConsoleSession.AcceptedLogin;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,8 +25,12 @@ public final class ConsoleAuthenticator implements AutoCloseable {
   private static final String OAUTHBEARER = "OAUTHBEARER";
   private static final int MAX_CREDENTIAL_CHARS = 16 * 1024;
 
+  /** How long an Authorization header is trusted before a broker checks it again. */
+  static final long REAUTHENTICATION_INTERVAL_MS = 60_000;
+
   private final SecureRandom random = new SecureRandom();
-  private final SessionStore sessions = new SessionStore(Clock.SYSTEM);
+  private final Clock clock;
+  private final SessionStore sessions;
   private final @Nullable ConsoleKafkaAccess access;
   private final KafkaClientFactory clients;
   private final List<String> mechanisms;
@@ -62,6 +67,13 @@ public final class ConsoleAuthenticator implements AutoCloseable {
    */
   public ConsoleAuthenticator(@Nullable ConsoleKafkaAccess access, KafkaClientFactory clients)
       throws IOException {
+    this(access, clients, Clock.SYSTEM);
+  }
+
+  ConsoleAuthenticator(@Nullable ConsoleKafkaAccess access, KafkaClientFactory clients, Clock clock)
+      throws IOException {
+    this.clock = clock;
+    this.sessions = new SessionStore(clock);
     this.access = access;
     this.clients = clients;
     this.mechanisms = access == null ? List.of() : access.loginMechanisms();
@@ -104,7 +116,30 @@ public final class ConsoleAuthenticator implements AutoCloseable {
   ConsoleSession fromAuthorizationHeader(String header, String client) {
     String key = "header " + header;
     ConsoleSession session = sessions.find(key);
+    if (session != null && !isStillAccepted(session, header)) {
+      sessions.remove(session);
+      session = null;
+    }
     return session != null ? session : sessions.add(key, logIn(parse(header), client));
+  }
+
+  /**
+   * A broker keeps a connection open after its password has changed or its token has expired. Any
+   * client that sends the same header shares that connection, so it would otherwise be let in.
+   */
+  private boolean isStillAccepted(ConsoleSession session, String header) {
+    AcceptedLogin last = Objects.requireNonNull(session.lastLogin());
+    long nowMs = clock.monotonicMs();
+    if (nowMs - last.monotonicMs() < REAUTHENTICATION_INTERVAL_MS) {
+      return true;
+    }
+    KafkaClusterClient trial = connect(last.mechanism(), parse(header));
+    if (trial == null) {
+      return false;
+    }
+    trial.close();
+    session.setLastLogin(new AcceptedLogin(last.mechanism(), nowMs));
+    return true;
   }
 
   private static Credentials parse(String header) {
@@ -136,7 +171,9 @@ public final class ConsoleAuthenticator implements AutoCloseable {
       if (kafka != null) {
         String user = isToken ? TokenSubject.of(credentials.secret()) : credentials.user();
         log.info("Console login succeeded user={} mechanism={} client={}", user, mechanism, client);
-        return new ConsoleSession(user, kafka, true, newSecret());
+        ConsoleSession session = new ConsoleSession(user, kafka, true, newSecret());
+        session.setLastLogin(new AcceptedLogin(mechanism, clock.monotonicMs()));
+        return session;
       }
     }
     log.warn("Console login failed user={} client={}", plausible ? credentials.user() : "", client);

@@ -30,6 +30,11 @@ public final class ConsoleSession {
   private final @Nullable ConsoleRequest request;
   private final ReverseOrderResourceCloser requestResources = new ReverseOrderResourceCloser();
 
+  private volatile @Nullable AcceptedLogin lastLogin;
+
+  /** When, and with which SASL mechanism, a broker last accepted the user's credentials. */
+  record AcceptedLogin(String mechanism, long monotonicMs) {}
+
   /** The state that all views of a session share. */
   private static final class Attachments {
     private final Map<Class<?>, AutoCloseable> byType = new HashMap<>();
@@ -159,6 +164,14 @@ public final class ConsoleSession {
 
   private ZooKeeperSession zooKeeperSession(ClusterAccess cluster) {
     return attachment(ZooKeeperSession.class, () -> new ZooKeeperSession(cluster, null));
+  }
+
+  @Nullable AcceptedLogin lastLogin() {
+    return lastLogin;
+  }
+
+  void setLastLogin(AcceptedLogin login) {
+    lastLogin = login;
   }
 
   String csrfToken() {
