@@ -2,9 +2,12 @@ package io.castellan.server.console.web;
 
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +21,11 @@ final class SessionStore implements AutoCloseable {
   static final long IDLE_TIMEOUT_MS = TimeUnit.MINUTES.toMillis(30);
   static final long MAX_LIFETIME_MS = TimeUnit.HOURS.toMillis(8);
 
-  private record Entry(ConsoleSession session, long createdMs, long lastUsedMs) {}
+  private record Entry(ConsoleSession session, long createdMs, long lastUsedMs) {
+    String user() {
+      return Objects.requireNonNullElse(session.user(), "");
+    }
+  }
 
   private final Clock clock;
 
@@ -41,22 +48,43 @@ final class SessionStore implements AutoCloseable {
   }
 
   /**
-   * Stores a session, ending the least recently used one if there are too many.
+   * Stores a session, and ends another one if there are too many.
    *
    * @return the given session, or the one that another thread has just stored under the same key
    */
   ConsoleSession add(String key, ConsoleSession session) {
     Entry existing;
+    ConsoleSession evicted;
     synchronized (this) {
       long now = clock.monotonicMs();
       existing = entries.putIfAbsent(key, new Entry(session, now, now));
+      evicted = entries.size() > MAX_SESSIONS ? evict() : null;
     }
     if (existing != null) {
       session.close();
       return existing.session();
     }
-    removeIf(entry -> entries.size() > MAX_SESSIONS);
+    if (evicted != null) {
+      evicted.close();
+    }
     return session;
+  }
+
+  /**
+   * Removes the least recently used session of the users who have the most, so that a script that
+   * keeps logging in does not log out everyone else.
+   */
+  private ConsoleSession evict() {
+    Map<String, Integer> counts = new HashMap<>();
+    entries.values().forEach(entry -> counts.merge(entry.user(), 1, Integer::sum));
+    Integer most = Collections.max(counts.values());
+    Entry oldest =
+        entries.values().stream()
+            .filter(entry -> most.equals(counts.get(entry.user())))
+            .findFirst()
+            .orElseThrow();
+    entries.values().remove(oldest);
+    return oldest.session();
   }
 
   void remove(ConsoleSession session) {

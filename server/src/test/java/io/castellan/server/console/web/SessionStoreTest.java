@@ -50,8 +50,23 @@ class SessionStoreTest {
     assertEquals(List.of("session 1"), closed);
   }
 
+  @Test
+  void userWithManySessionsDoesNotEvictAnotherUser() {
+    add("alice");
+    for (int i = 0; i < SessionStore.MAX_SESSIONS; i++) {
+      add("script " + i, "script");
+    }
+
+    assertNotNull(store.find("alice"));
+    assertEquals(List.of("script 0"), closed);
+  }
+
   private void add(String key) {
-    ConsoleSession session = new ConsoleSession(key, null, true, "token");
+    add(key, key);
+  }
+
+  private void add(String key, String user) {
+    ConsoleSession session = new ConsoleSession(user, null, true, "token");
     session.attachment(AutoCloseable.class, () -> () -> closed.add(key));
     store.add(key, session);
   }
