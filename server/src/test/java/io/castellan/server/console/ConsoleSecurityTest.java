@@ -166,6 +166,14 @@ class ConsoleSecurityTest {
   }
 
   @Test
+  void anotherSiteMayLinkToAPageButNotLoadItInTheBackground() {
+    ConsoleHttpClient browser = node.client().withHeader("Sec-Fetch-Site", "cross-site");
+
+    browser.withHeader("Sec-Fetch-Dest", "document").get("/login").expect(200);
+    browser.withHeader("Sec-Fetch-Dest", "image").get("/login").expect(403);
+  }
+
+  @Test
   void unknownHostNameIsRefusedToPreventDnsRebinding() throws IOException {
     assertTrue(statusLine("rebound.example").contains(" 403 "));
     assertTrue(statusLine("localhost.rebound.example:8048").contains(" 403 "));

@@ -31,7 +31,10 @@ final class RequestOriginCheck {
     boolean foreignOrigin =
         origin != null && !origin.replaceFirst("^https?://", "").equalsIgnoreCase(host);
     boolean foreignSite = site != null && !site.equals("same-origin") && !site.equals("none");
-    if (foreignOrigin || (foreignSite && !request.isRead())) {
+    // Another site may link to a page, but not make the browser load pages in the background.
+    boolean followsLink =
+        request.isRead() && "document".equals(request.http().header("Sec-Fetch-Dest"));
+    if (foreignOrigin || (foreignSite && !followsLink)) {
       throw ConsoleException.forbidden(
           "The request came from another site. If a proxy is in front of the console, it must pass"
               + " on the Host header.");
