@@ -3,4 +3,5 @@
 @param PageContext page
 @param String href
 @param String label
-<a href="${href}" aria-current="${page.path().equals(href) ? "page" : null}">${label}</a>
+@param boolean withSubpages = false
+<a href="${href}" aria-current="${page.path().equals(href) || (withSubpages && page.path().startsWith(href + "/")) ? "page" : null}">${label}</a>

@@ -14,7 +14,7 @@
   </header>
   <nav class="tabs" aria-label="Topic">
     @template.components.tab(page = page, href = Urls.path("topics", topic), label = "Partitions")
-    @template.components.tab(page = page, href = Urls.path("topics", topic, "messages"), label = "Messages")
+    @template.components.tab(page = page, href = Urls.path("topics", topic, "messages"), label = "Messages", withSubpages = true)
     @template.components.tab(page = page, href = Urls.path("topics", topic, "groups"), label = "Groups")
     @template.components.tab(page = page, href = Urls.path("topics", topic, "history"), label = "History")
     @template.components.tab(page = page, href = Urls.path("topics", topic, "configs"), label = "Config")

@@ -72,7 +72,9 @@ final class BatchDecoder {
         }
       } catch (InvalidRecordException e) {
         problem =
-            "The batch is corrupt, or has a record that is too large for the console: "
+            "The batch has a record that expands to more than "
+                + DisplayFormat.bytes((long) ScanBudget.MAX_RECORD_BYTES)
+                + ", or it is corrupt: "
                 + e.getMessage();
       }
       budget.addScanned(expandedBytes);
