@@ -24,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  * possible. A broker without a rack counts as a rack of its own.
  */
 final class ReassignmentPlanner {
+  /**
+   * How many replicas are compared for one move. Without a limit, planning takes quadratic time.
+   */
+  private static final int MAX_CANDIDATES = 256;
+
   /** A broker that may receive replicas. */
   record Broker(int id, @Nullable String rack) {}
 
@@ -44,6 +49,9 @@ final class ReassignmentPlanner {
 
     /** The brokers to which no replica could be moved in the current pass. */
     final Set<BrokerState> blockedTargets = new HashSet<>();
+
+    /** Where in {@code replicas} the next search for a replica to move continues. */
+    int cursor;
 
     BrokerState(Broker broker, int index) {
       this.id = broker.id();
@@ -194,11 +202,15 @@ final class ReassignmentPlanner {
     return false;
   }
 
-  /** Returns a movable partition of the topic that is most unevenly spread over the two brokers. */
+  /**
+   * Returns a movable partition, preferring topics that are unevenly spread over the two brokers.
+   */
   private @Nullable PartitionState bestToMove(BrokerState source, BrokerState target) {
     PartitionState best = null;
     int bestSkew = Integer.MIN_VALUE;
-    for (PartitionState partition : source.replicas) {
+    for (int i = 0; i < source.load() && (best == null || i < MAX_CANDIDATES); i++) {
+      source.cursor = (source.cursor + 1) % source.load();
+      PartitionState partition = source.replicas.get(source.cursor);
       int skew = partition.topicLoad[source.index] - partition.topicLoad[target.index];
       if (skew > bestSkew && canMove(partition, source, target)) {
         best = partition;
