@@ -92,7 +92,7 @@ public record EnvironmentConfig(
         // An open ZooKeeper port would let anyone change the broker's users and ACLs.
         zooKeeper.config().setDefault("clientPortAddress", "127.0.0.1");
       }
-      zooKeeper.complete(hostName);
+      zooKeeper.complete(hostName, runsBroker ? broker.logDir() : null);
     }
     if (needsZooKeeper) {
       connectInProcess(broker, zooKeeper, !wantsBroker, setup);

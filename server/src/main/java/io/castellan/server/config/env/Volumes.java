@@ -29,11 +29,15 @@ final class Volumes {
   private static final String META_PROPERTIES = "meta.properties";
   private static final String ZOOKEEPER_FILES = "version-2";
 
+  /** ZooKeeper's directory inside a log directory. The name is not that of a partition. */
+  private static final String ZOOKEEPER_IN_LOG_DIR = "castellan-zookeeper";
+
   /** The two directories of a ZooKeeper server, which may be the same. */
   record ZooKeeperDirs(Path dataDir, Path dataLogDir) {}
 
   private final Path root;
   private final Path defaultDir;
+  private final boolean inImage;
   private final Set<String> mountPoints;
 
   /**
@@ -47,7 +51,8 @@ final class Volumes {
   Volumes(Path root, @Nullable String chosenDir, String fallbackDir) {
     this.root = root;
     this.defaultDir = Path.of(chosenDir == null ? fallbackDir : chosenDir);
-    boolean chosen = chosenDir != null && !chosenDir.equals(IMAGE_DATA_DIR);
+    this.inImage = IMAGE_DATA_DIR.equals(chosenDir);
+    boolean chosen = chosenDir != null && !inImage;
     this.mountPoints = chosen ? Set.of() : readMountPoints(path("/proc/self/mountinfo"));
   }
 
@@ -147,8 +152,13 @@ final class Volumes {
     return meta.getProperty("broker.id", meta.getProperty("node.id", "")).trim();
   }
 
-  /** Returns ZooKeeper's directories: those that hold data, or else the first mounted ones. */
-  ZooKeeperDirs zooKeeperDirs() {
+  /**
+   * Returns ZooKeeper's directories: those that hold data, or else the first mounted ones.
+   *
+   * @param brokerLogDir the first log directory of the broker in this process, or null
+   * @param onlyForBroker whether ZooKeeper runs only because that broker needs one
+   */
+  ZooKeeperDirs zooKeeperDirs(@Nullable Path brokerLogDir, boolean onlyForBroker) {
     List<ZooKeeperDirs> candidates = new ArrayList<>();
     addPair(candidates, "/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "/var/lib/zookeeper");
     addPair(candidates, "/bitnami/zookeeper/data", "/bitnami/zookeeper/data", "/bitnami");
@@ -161,6 +171,16 @@ final class Volumes {
         || Files.exists(path("/data/myid"))
         || Files.exists(path("/data").resolve(ZOOKEEPER_FILES))) {
       addPair(candidates, "/data", "/datalog", "/data");
+    }
+    if (brokerLogDir != null) {
+      // The image's own volume is usually anonymous, so a recreated container would keep the
+      // partitions and lose their metadata.
+      Path nested = brokerLogDir.resolve(ZOOKEEPER_IN_LOG_DIR);
+      boolean newVolume =
+          inImage && !brokerLogDir.startsWith(defaultDir) && !holdsKafkaData(brokerLogDir);
+      if (holdsZooKeeperFiles(nested, "*") || (onlyForBroker && newVolume)) {
+        candidates.add(new ZooKeeperDirs(nested, nested));
+      }
     }
     Path own = defaultDir.resolve("zookeeper");
     candidates.add(new ZooKeeperDirs(own, own));

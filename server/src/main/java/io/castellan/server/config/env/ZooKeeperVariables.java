@@ -165,14 +165,18 @@ final class ZooKeeperVariables {
     }
   }
 
-  /** Adds everything else that the server needs, once it is known to run. */
-  void complete(String hostName) {
+  /**
+   * Adds everything else that the server needs, once it is known to run.
+   *
+   * @param brokerLogDir the first log directory of the broker in this process, or null
+   */
+  void complete(String hostName, @Nullable Path brokerLogDir) {
     if (config.has("dynamicConfigFile")) {
       throw new ConfigException(
           config.source("dynamicConfigFile")
               + ": dynamicConfigFile cannot be used with --from-env. Start with --zoo-cfg FILE");
     }
-    addDirectories();
+    addDirectories(brokerLogDir);
     servers = EnsembleVariables.servers(config);
     myId =
         EnsembleVariables.myId(variables, servers, Path.of(config.get("dataDir")), hostName, setup);
@@ -209,12 +213,12 @@ final class ZooKeeperVariables {
     }
   }
 
-  private void addDirectories() {
+  private void addDirectories(@Nullable Path brokerLogDir) {
     Path dataLogDir;
     if (config.has("dataDir")) {
       dataLogDir = volumes.dataLogDirOf(Path.of(config.get("dataDir")));
     } else {
-      Volumes.ZooKeeperDirs dirs = volumes.zooKeeperDirs();
+      Volumes.ZooKeeperDirs dirs = volumes.zooKeeperDirs(brokerLogDir, selectedBy == null);
       config.setDefault("dataDir", dirs.dataDir().toString());
       dataLogDir = dirs.dataLogDir();
     }

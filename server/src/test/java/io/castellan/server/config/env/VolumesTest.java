@@ -116,4 +116,29 @@ class VolumesTest {
         "log.dirs=" + container.path("/var/lib/kafka/data"),
         container.broker("CASTELLAN_DATA_DIR=/var/lib/castellan"));
   }
+
+  @Test
+  void brokersOwnZooKeeperKeepsItsDataOnTheBrokersVolume() throws IOException {
+    String image = "CASTELLAN_DATA_DIR=/var/lib/castellan\n";
+    assertHas("dataDir=/var/lib/castellan/zookeeper", container.zooKeeper(image));
+
+    container.mount("/var/lib/kafka/data");
+    String nested = "dataDir=" + container.path("/var/lib/kafka/data/castellan-zookeeper");
+    assertHas(nested, container.zooKeeper(image));
+
+    container.write("/var/lib/kafka/data/meta.properties", "");
+    container.write("/var/lib/kafka/data/castellan-zookeeper/version-2/log.1", "");
+    assertHas(nested, container.zooKeeper(image));
+    assertHas(nested, container.zooKeeper(image + "ZOO_MY_ID=1\nKAFKA_BROKER_ID=1"));
+  }
+
+  @Test
+  void zooKeeperDirectoryIsNotAddedToLogDirectoryOfAnotherCluster() throws IOException {
+    container.mount("/var/lib/kafka/data");
+    container.write("/var/lib/kafka/data/meta.properties", "");
+
+    assertHas(
+        "dataDir=/var/lib/castellan/zookeeper",
+        container.zooKeeper("CASTELLAN_DATA_DIR=/var/lib/castellan"));
+  }
 }
