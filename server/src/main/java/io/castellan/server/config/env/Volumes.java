@@ -167,7 +167,8 @@ final class Volumes {
       addPair(candidates, home + "/data", home + "/data", home);
     }
     // Outside a container, /data is often a disk that holds other things.
-    if (list(path("/data"), "*").stream().allMatch(file -> file.endsWith("lost+found"))
+    if (list(path("/data"), "[!.]*").stream().allMatch(file -> file.endsWith("lost+found"))
+        || mountPoints.contains("/datalog")
         || Files.exists(path("/data/myid"))
         || Files.exists(path("/data").resolve(ZOOKEEPER_FILES))) {
       addPair(candidates, "/data", "/datalog", "/data");

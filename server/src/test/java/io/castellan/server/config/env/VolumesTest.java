@@ -141,4 +141,14 @@ class VolumesTest {
         "dataDir=/var/lib/castellan/zookeeper",
         container.zooKeeper("CASTELLAN_DATA_DIR=/var/lib/castellan"));
   }
+
+  @ParameterizedTest
+  @CsvSource({"/data, .gitkeep", "/data /datalog, README"})
+  void placeholderFileDoesNotHideZooKeeperVolume(String mountPoints, String file)
+      throws IOException {
+    container.mount(mountPoints.split(" ", -1));
+    container.write("/data/" + file, "");
+
+    assertHas("dataDir=" + container.path("/data"), container.zooKeeper("ZOO_MY_ID=1"));
+  }
 }
