@@ -74,6 +74,9 @@ final class BrokerVariables {
             "/mnt/shared/config/server.properties",
             "/bitnami/kafka/config/server.properties",
             "/opt/bitnami/kafka/config/server.properties");
+    if (mounted == null) {
+      mounted = volumes.replacedSampleServerProperties();
+    }
     if (mounted != null) {
       config.addFile(mounted);
     }

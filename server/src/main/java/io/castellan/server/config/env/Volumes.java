@@ -82,6 +82,15 @@ final class Volumes {
     return null;
   }
 
+  /**
+   * Returns the file that is mounted over the image's sample server.properties, or null. In the
+   * image, /opt/kafka is a link to /opt/castellan, and the mount table has the resolved path.
+   */
+  @Nullable Path replacedSampleServerProperties() {
+    String sample = "/opt/castellan/config/server.properties";
+    return inImage && isOnVolume(sample, "/opt/castellan/config") ? firstExisting(sample) : null;
+  }
+
   /** Returns whether a volume is mounted at a directory or at a parent of it within {@code top}. */
   private boolean isOnVolume(String dir, String top) {
     return mountPoints.stream()

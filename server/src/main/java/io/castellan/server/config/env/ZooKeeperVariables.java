@@ -49,6 +49,10 @@ final class ZooKeeperVariables {
   private static final Set<String> SYSTEM_PROPERTIES =
       Set.of("jute.maxbuffer", "readonlymode.enabled");
 
+  /** A system property about authentication or TLS, outside a shell comment. */
+  private static final Pattern SECURITY_OPTION =
+      Pattern.compile("(?im)^[^#\\n]*-D(java\\.security|zookeeper\\.)[\\w.]*(auth|sasl|ssl|secure)");
+
   private final Variables variables;
   private final Volumes volumes;
   private final ProcessSetup setup;
@@ -69,7 +73,7 @@ final class ZooKeeperVariables {
     }
     addExtraEntries();
     EnsembleVariables.addServers(variables, config);
-    Path mounted = volumes.firstExisting("/conf/zoo.cfg", "/opt/bitnami/zookeeper/conf/zoo.cfg");
+    Path mounted = mountedFile("zoo.cfg");
     if (mounted != null) {
       config.addFile(mounted);
     }
@@ -80,6 +84,13 @@ final class ZooKeeperVariables {
       }
     }
     variables.matching(SELECTING).forEach(name -> selectedBy = name);
+  }
+
+  private @Nullable Path mountedFile(String name) {
+    return volumes.firstExisting(
+        "/conf/" + name,
+        "/opt/bitnami/zookeeper/conf/" + name,
+        "/opt/zookeeper-3.4.13/conf/" + name);
   }
 
   /** Returns a variable that asks for a ZooKeeper server, or null if there is none. */
@@ -176,6 +187,7 @@ final class ZooKeeperVariables {
           config.source("dynamicConfigFile")
               + ": dynamicConfigFile cannot be used with --from-env. Start with --zoo-cfg FILE");
     }
+    checkMountedScripts();
     addDirectories(brokerLogDir);
     servers = EnsembleVariables.servers(config);
     myId =
@@ -204,6 +216,23 @@ final class ZooKeeperVariables {
               + " server list in the variables before any server restarts");
     }
     new ZooKeeperSecurityVariables(variables, config, setup).apply();
+  }
+
+  /** The ZooKeeper images source these shell scripts, which often switch on SASL or TLS. */
+  private void checkMountedScripts() {
+    for (String name : List.of("java.env", "zookeeper-env.sh")) {
+      Path script = mountedFile(name);
+      if (script == null) {
+        continue;
+      }
+      String remedy = "Set its JVM options in SERVER_JVMFLAGS, and do not mount it";
+      if (SECURITY_OPTION.matcher(Variables.readFile(name, script)).find()) {
+        throw new ConfigException(
+            script + " has security options, but --from-env does not run shell scripts. " + remedy);
+      }
+      variables.warn(
+          script + ": ignored, because --from-env does not run shell scripts. " + remedy);
+    }
   }
 
   /** A key in zoo.cfg would take precedence over the system property, which a default must not. */

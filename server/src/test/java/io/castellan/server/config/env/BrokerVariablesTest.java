@@ -209,4 +209,14 @@ class BrokerVariablesTest {
             KAFKA_CONTROLLER_QUORUM_VOTERS=10@kafka-0.svc:9093,11@kafka-1.svc:9093,12@kafka-10.svc:9093
             """));
   }
+
+  @Test
+  void serverPropertiesInOptKafkaIsReadOnlyIfMounted() throws IOException {
+    String image = "CASTELLAN_DATA_DIR=/var/lib/castellan";
+    container.write("/opt/castellan/config/server.properties", "ssl.client.auth=required\n");
+    assertNull(container.broker(image).get("ssl.client.auth"));
+
+    container.mount("/opt/castellan/config");
+    assertHas("ssl.client.auth=required", container.broker(image));
+  }
 }
