@@ -318,9 +318,12 @@ final class BrokerVariables {
         && config.source("listeners").equals(config.source("advertised.listeners"));
   }
 
-  /** Returns whether a listener uses TLS or SASL, or requests are authorized. */
-  boolean isSecured() {
-    return config.has("authorizer.class.name") || !Listeners.of(config).arePlaintext();
+  /** Returns whether TLS, SASL, an authorizer or loopback listeners limit access to the broker. */
+  boolean restrictsAccess() {
+    Listeners listeners = Listeners.of(config);
+    return config.has("authorizer.class.name")
+        || !listeners.arePlaintext()
+        || (config.has("listeners") && listeners.areLoopback());
   }
 
   /** Returns the first log directory. */

@@ -88,7 +88,7 @@ public record EnvironmentConfig(
       broker.complete(hostName, setup);
     }
     if (runsZooKeeper) {
-      if (!wantsZooKeeper && broker.isSecured()) {
+      if (!wantsZooKeeper && broker.restrictsAccess()) {
         // An open ZooKeeper port would let anyone change the broker's users and ACLs.
         zooKeeper.config().setDefault("clientPortAddress", "127.0.0.1");
       }

@@ -43,6 +43,13 @@ record Listeners(Map<String, String> protocols, List<String> endpoints) {
     return withTls().isEmpty() && withSasl().isEmpty();
   }
 
+  /** Returns whether there are listeners and all of them name a loopback address. */
+  boolean areLoopback() {
+    return !endpoints.isEmpty()
+        && endpoints.stream()
+            .allMatch(endpoint -> endpoint.matches(".*://(LOCALHOST|127\\.[\\d.]+|\\[::1]):\\d+"));
+  }
+
   private String protocol(String name) {
     return protocols.getOrDefault(name, "");
   }
