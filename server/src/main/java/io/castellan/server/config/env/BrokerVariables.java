@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Translates the {@code KAFKA_*} variables of apache/kafka, cp-kafka and wurstmeister/kafka and the
@@ -52,6 +54,9 @@ final class BrokerVariables {
   /** The variables that ask for a broker without setting a key directly. */
   private static final Pattern SELECTING =
       Pattern.compile("KAFKA_(CREATE_TOPICS|ENABLE_KRAFT|CLIENT_(USERS|PASSWORDS)|SSL_.+|TLS_.+)");
+
+  private static final Pattern INITIAL_CONTROLLERS_OPTION =
+      Pattern.compile("--initial-controllers[=\\s]+(\\S+)");
 
   private final Variables variables;
   private final Volumes volumes;
@@ -166,14 +171,8 @@ final class BrokerVariables {
       throw new ConfigException(
           flag + " is off, but " + config.source("process.roles") + " is set. Remove one of them");
     }
-    String initial = variables.get("KAFKA_INITIAL_CONTROLLERS");
-    if (initial != null) {
-      // Each entry ends in a directory id, which a static quorum does not use.
-      config.derive(
-          "controller.quorum.voters",
-          initial.replaceAll(":[\\w-]{22}(?=\\s*(,|$))", ""),
-          "KAFKA_INITIAL_CONTROLLERS");
-    }
+    addInitialControllers("KAFKA_INITIAL_CONTROLLERS", variables.get("KAFKA_INITIAL_CONTROLLERS"));
+    addFormatOptions();
     Listeners listeners = Listeners.of(config);
     if (bitnami
         && allowed
@@ -182,7 +181,7 @@ final class BrokerVariables {
             || listeners.protocols().containsKey("CONTROLLER"))) {
       config.setDefault("process.roles", "broker,controller");
       config.setDefault("controller.listener.names", "CONTROLLER");
-      config.setDefault("listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
+      config.setDefault("listeners", bitnamiKraftListeners());
       if (!config.has("broker.id")) {
         config.setDefault("node.id", "1");
       }
@@ -194,6 +193,40 @@ final class BrokerVariables {
       }
     }
     return config.has("process.roles");
+  }
+
+  private String bitnamiKraftListeners() {
+    String roles = config.get("process.roles");
+    if (!roles.contains("controller")) {
+      return "PLAINTEXT://:9092";
+    }
+    return roles.contains("broker") ? "PLAINTEXT://:9092,CONTROLLER://:9093" : "CONTROLLER://:9093";
+  }
+
+  private void addInitialControllers(String variable, @Nullable String controllers) {
+    if (controllers != null) {
+      // Each entry ends in a directory id, which a static quorum does not use.
+      config.derive(
+          "controller.quorum.voters",
+          controllers.replaceAll(":[\\w-]{22}(?=\\s*(,|$))", ""),
+          variable);
+    }
+  }
+
+  /** Translates the kafka-storage.sh options in apache/kafka's dynamic quorum examples. */
+  private void addFormatOptions() {
+    String name = "STORAGE_FORMAT_ARGS";
+    String options = variables.get(name, "");
+    Matcher initial = INITIAL_CONTROLLERS_OPTION.matcher(options);
+    if (initial.matches()) {
+      addInitialControllers(name, initial.group(1));
+    } else if (!options.matches("(--standalone|--no-initial-controllers)?")) {
+      // The value is not shown, because --add-scram has a password.
+      throw new ConfigException(
+          name
+              + " may have only --initial-controllers, --standalone or --no-initial-controllers."
+              + " For other options, run kafka-storage.sh format before the first start");
+    }
   }
 
   /** Adds everything else that the broker needs, once it is known to run. */

@@ -31,7 +31,7 @@ final class Variables {
       Pattern.compile(
           "(KAFKA|ZOO|ZOOKEEPER|CONFLUENT|CASTELLAN_CONSOLE)_.+|ALLOW_(PLAINTEXT_LISTENER"
               + "|ANONYMOUS_LOGIN|EMPTY_PASSWORD)(_FILE)?|(HOSTNAME|PORT|RACK|BROKER_ID)_COMMAND"
-              + "|CUSTOM_INIT_SCRIPT");
+              + "|CUSTOM_INIT_SCRIPT|STORAGE_FORMAT_ARGS");
 
   /** What Kubernetes injects for each Service, and Docker for each legacy link. */
   private static final Pattern SERVICE_LINK =

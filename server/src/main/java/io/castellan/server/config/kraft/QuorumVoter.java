@@ -40,14 +40,15 @@ public record QuorumVoter(int id, HostPort address) {
   }
 
   private static QuorumVoter parse(String key, String text) {
-    if (!text.matches("\\d{1,10}@[^@/\\s]+:\\d+")
+    if (!text.matches("\\d{1,10}@[^@/\\s]*:\\d+")
         || Long.parseLong(text.substring(0, text.indexOf('@'))) > Integer.MAX_VALUE) {
       throw new ConfigException(
           key + ": " + text + " is not in the format id@host:port, such as 1@localhost:9093");
     }
     int at = text.indexOf('@');
-    return new QuorumVoter(
-        Integer.parseInt(text.substring(0, at)), HostPort.parse(key, text.substring(at + 1), 0));
+    // As in Apache Kafka, an empty host name means the loopback address.
+    String address = text.substring(at + 1).replaceFirst("^:(?=\\d+$)", "localhost:");
+    return new QuorumVoter(Integer.parseInt(text.substring(0, at)), HostPort.parse(key, address, 0));
   }
 
   /** Returns the ids of the voters. */

@@ -241,4 +241,11 @@ class KraftConfigTest {
     String message = requireNonNull(assertThrows(ConfigException.class, load).getMessage());
     assertTrue(message.contains(expected), message);
   }
+
+  @Test
+  void voterWithoutHostNameIsOnLocalhost() {
+    entries.put("controller.quorum.voters", "1@:9093");
+
+    assertEquals("[1@localhost:9093]", KraftConfig.of(entries).voters().toString());
+  }
 }
