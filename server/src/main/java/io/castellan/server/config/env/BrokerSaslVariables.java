@@ -20,14 +20,14 @@ final class BrokerSaslVariables {
   private static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
   private static final String MODULE_PACKAGE = "org.apache.kafka.common.security.";
 
-  private final Variables variables;
+  private final EnvironmentVariables variables;
   private final SourcedProperties config;
   private final ProcessSetup setup;
   private final String usersName;
   private final String passwordsName;
   private final Map<String, String> scramUsers = new LinkedHashMap<>();
 
-  BrokerSaslVariables(Variables variables, SourcedProperties config, ProcessSetup setup) {
+  BrokerSaslVariables(EnvironmentVariables variables, SourcedProperties config, ProcessSetup setup) {
     this.variables = variables;
     this.config = config;
     this.setup = setup;
@@ -35,7 +35,7 @@ final class BrokerSaslVariables {
     this.passwordsName = variables.firstSet("KAFKA_CLIENT_PASSWORDS", "KAFKA_BROKER_PASSWORD");
   }
 
-  void apply(Volumes volumes) {
+  void apply(ContainerVolumes volumes) {
     Path jaasFile =
         volumes.firstExisting(
             "/opt/bitnami/kafka/config/kafka_jaas.conf", "/bitnami/kafka/config/kafka_jaas.conf");
@@ -43,8 +43,8 @@ final class BrokerSaslVariables {
       setup.addSystemProperty(ProcessSetup.JAAS_FILE_PROPERTY, jaasFile.toString());
     }
     addZooKeeperLogin();
-    Map<String, String> clients = Credentials.readAll(variables, usersName, passwordsName, "user");
-    List<String> listeners = Listeners.of(config).withSasl();
+    Map<String, String> clients = SaslUserPassword.readAll(variables, usersName, passwordsName, "user");
+    List<String> listeners = ConfiguredListeners.of(config).withSasl();
     if (listeners.isEmpty() && !clients.isEmpty()) {
       throw new ConfigException(
           usersName
@@ -52,7 +52,7 @@ final class BrokerSaslVariables {
               + " SASL_SSL in KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP, or remove the users");
     }
     List<String> controllers =
-        Variables.split(config.get("controller.listener.names").toUpperCase(Locale.ROOT), ",");
+        EnvironmentVariables.split(config.get("controller.listener.names").toUpperCase(Locale.ROOT), ",");
     for (String listener : listeners) {
       config.setDefault(MECHANISMS, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
       if (controllers.contains(listener)) {
@@ -74,8 +74,8 @@ final class BrokerSaslVariables {
 
   private void addZooKeeperLogin() {
     // Earlier Bitnami images logged in whenever the user was set, whatever the protocol.
-    Credentials login =
-        Credentials.read(variables, "KAFKA_ZOOKEEPER_USER", "KAFKA_ZOOKEEPER_PASSWORD", null);
+    SaslUserPassword login =
+        SaslUserPassword.read(variables, "KAFKA_ZOOKEEPER_USER", "KAFKA_ZOOKEEPER_PASSWORD", null);
     if (login == null) {
       if (BrokerTlsVariables.zooKeeperProtocol(variables).startsWith("SASL")
           && !setup.hasJaasFile()) {
@@ -93,8 +93,8 @@ final class BrokerSaslVariables {
 
   private void addControllerListener(String listener) {
     String name = "KAFKA_CONTROLLER_USER";
-    Credentials login =
-        Credentials.read(variables, name, "KAFKA_CONTROLLER_PASSWORD", "controller_user");
+    SaslUserPassword login =
+        SaslUserPassword.read(variables, name, "KAFKA_CONTROLLER_PASSWORD", "controller_user");
     config.setDefault(CONTROLLER_MECHANISM, PLAIN);
     String mechanism = config.get(CONTROLLER_MECHANISM);
     if (login != null && !mechanism.equals(PLAIN)) {
@@ -102,7 +102,7 @@ final class BrokerSaslVariables {
           "%s is %s, but %s can define only a PLAIN user, because the controllers must log in before they can store credentials. Use PLAIN"
               .formatted(config.source(CONTROLLER_MECHANISM), mechanism, name));
     }
-    config.setDefault(Listeners.keyPrefix(listener) + MECHANISMS, mechanism);
+    config.setDefault(ConfiguredListeners.keyPrefix(listener) + MECHANISMS, mechanism);
     if (login != null) {
       addJaas(listener, mechanism, login, Map.of(login.user(), login.password()), name);
     } else if (!hasOwnJaas(listener, mechanism)) {
@@ -111,11 +111,11 @@ final class BrokerSaslVariables {
   }
 
   private void addBrokerListener(String listener, Map<String, String> clients) {
-    String ownKey = Listeners.keyPrefix(listener) + MECHANISMS;
+    String ownKey = ConfiguredListeners.keyPrefix(listener) + MECHANISMS;
     List<String> mechanisms =
-        Variables.split(config.get(config.has(ownKey) ? ownKey : MECHANISMS), ",");
+        EnvironmentVariables.split(config.get(config.has(ownKey) ? ownKey : MECHANISMS), ",");
     Map<String, String> users = new LinkedHashMap<>(clients);
-    Credentials login = null;
+    SaslUserPassword login = null;
     if (listener.equalsIgnoreCase(interBrokerListener()) && !mechanisms.isEmpty()) {
       config.setDefault(INTER_BROKER_MECHANISM, mechanisms.get(0));
       login = interBrokerLogin(clients);
@@ -146,12 +146,12 @@ final class BrokerSaslVariables {
   }
 
   /** Without a user of their own, brokers log in as the first client user. */
-  private @Nullable Credentials interBrokerLogin(Map<String, String> clients) {
-    Credentials login =
-        Credentials.read(
+  private @Nullable SaslUserPassword interBrokerLogin(Map<String, String> clients) {
+    SaslUserPassword login =
+        SaslUserPassword.read(
             variables, "KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "user");
     if (login == null) {
-      return clients.isEmpty() ? null : Credentials.first(clients);
+      return clients.isEmpty() ? null : SaslUserPassword.first(clients);
     }
     if (!clients.getOrDefault(login.user(), login.password()).equals(login.password())) {
       throw new ConfigException(
@@ -166,13 +166,13 @@ final class BrokerSaslVariables {
   }
 
   private static String jaasKey(String listener, String mechanism) {
-    return Listeners.keyPrefix(listener) + mechanism.toLowerCase(Locale.ROOT) + ".sasl.jaas.config";
+    return ConfiguredListeners.keyPrefix(listener) + mechanism.toLowerCase(Locale.ROOT) + ".sasl.jaas.config";
   }
 
   private void addJaas(
       String listener,
       String mechanism,
-      @Nullable Credentials login,
+      @Nullable SaslUserPassword login,
       Map<String, String> users,
       String variable) {
     boolean plain = mechanism.equals(PLAIN);

@@ -17,18 +17,18 @@ final class BrokerTlsVariables {
   private static final List<String> STORE_TYPES = List.of("JKS", "PEM", "PKCS12");
   private static final List<String> CLIENT_AUTH = List.of("none", "requested", "required");
 
-  private final Variables variables;
+  private final EnvironmentVariables variables;
   private final SourcedProperties config;
-  private final Volumes volumes;
+  private final ContainerVolumes volumes;
 
-  BrokerTlsVariables(Variables variables, SourcedProperties config, Volumes volumes) {
+  BrokerTlsVariables(EnvironmentVariables variables, SourcedProperties config, ContainerVolumes volumes) {
     this.variables = variables;
     this.config = config;
     this.volumes = volumes;
   }
 
   void apply(boolean bitnami) {
-    Listeners listeners = Listeners.of(config);
+    ConfiguredListeners listeners = ConfiguredListeners.of(config);
     if (listeners.withTls().isEmpty()) {
       variables.ignore(
           Pattern.compile(
@@ -53,7 +53,7 @@ final class BrokerTlsVariables {
     }
   }
 
-  static String zooKeeperProtocol(Variables variables) {
+  static String zooKeeperProtocol(EnvironmentVariables variables) {
     return variables.choice(
         "KAFKA_ZOOKEEPER_PROTOCOL", "PLAINTEXT", List.of("PLAINTEXT", "SASL", "SSL", "SASL_SSL"));
   }
@@ -72,7 +72,7 @@ final class BrokerTlsVariables {
       String passwordFile = variables.get(name);
       if (passwordFile != null) {
         config.derive(
-            "ssl." + part + ".password", Variables.readFile(name, secret(passwordFile)), name);
+            "ssl." + part + ".password", EnvironmentVariables.readFile(name, secret(passwordFile)), name);
       }
     }
   }
@@ -81,7 +81,7 @@ final class BrokerTlsVariables {
     return volumes.path(SECRETS_DIR).resolve(fileName);
   }
 
-  private void addBitnamiListeners(Listeners listeners) {
+  private void addBitnamiListeners(ConfiguredListeners listeners) {
     String clientAuth = variables.firstSet("KAFKA_TLS_CLIENT_AUTH", "KAFKA_CFG_TLS_CLIENT_AUTH");
     if (variables.isSet(clientAuth)) {
       config.derive("ssl.client.auth", variables.choice(clientAuth, "", CLIENT_AUTH), clientAuth);
@@ -91,7 +91,7 @@ final class BrokerTlsVariables {
       String name = "KAFKA_TLS_" + listener + "_CLIENT_AUTH";
       if (variables.isSet(name)) {
         config.derive(
-            Listeners.keyPrefix(listener) + "ssl.client.auth",
+            ConfiguredListeners.keyPrefix(listener) + "ssl.client.auth",
             variables.choice(name, "", CLIENT_AUTH),
             name);
       }
@@ -149,7 +149,7 @@ final class BrokerTlsVariables {
         prefix + "TRUSTSTORE_FILE");
     Path keyStore = bitnamiFile("zookeeper.keystore" + extension);
     if (keyStore != null) {
-      if (pem && !Variables.readFile(prefix + "TYPE", keyStore).contains("PRIVATE KEY")) {
+      if (pem && !EnvironmentVariables.readFile(prefix + "TYPE", keyStore).contains("PRIVATE KEY")) {
         throw new ConfigException(
             prefix
                 + "TYPE is PEM, but "
@@ -177,7 +177,7 @@ final class BrokerTlsVariables {
   }
 
   private void addText(String key, Path file, String variable) {
-    config.derive(key, Variables.readFile(variable, file), variable);
+    config.derive(key, EnvironmentVariables.readFile(variable, file), variable);
   }
 
   private @Nullable Path bitnamiFile(String name) {

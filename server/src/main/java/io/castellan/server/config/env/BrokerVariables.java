@@ -58,12 +58,12 @@ final class BrokerVariables {
   private static final Pattern INITIAL_CONTROLLERS_OPTION =
       Pattern.compile("--initial-controllers[=\\s]+(\\S+)");
 
-  private final Variables variables;
-  private final Volumes volumes;
+  private final EnvironmentVariables variables;
+  private final ContainerVolumes volumes;
   private final SourcedProperties config = new SourcedProperties(ConfigTable.broker());
   private final boolean bitnami;
 
-  BrokerVariables(Variables variables, Volumes volumes, List<String> overrides) {
+  BrokerVariables(EnvironmentVariables variables, ContainerVolumes volumes, List<String> overrides) {
     this.variables = variables;
     this.volumes = volumes;
     this.bitnami = !variables.matching(BITNAMI_ONLY).isEmpty();
@@ -130,14 +130,14 @@ final class BrokerVariables {
     if (irregular != null) {
       return irregular;
     }
-    String key = Variables.toKey(name);
+    String key = EnvironmentVariables.toKey(name);
     if (!name.startsWith(LISTENER_NAME)) {
       return key;
     }
     // Listener and mechanism names are often written with single underscores, which became dots.
     key = key.replaceFirst("\\.scram[._]sha[._](256|512)\\.", ".scram-sha-$1.");
     String longest = "";
-    for (String listener : Listeners.of(config).protocols().keySet()) {
+    for (String listener : ConfiguredListeners.of(config).protocols().keySet()) {
       String prefix = "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
       if (key.startsWith(prefix.replaceAll("[_-]", ".")) && prefix.length() > longest.length()) {
         String candidate = prefix + key.substring(prefix.length());
@@ -173,7 +173,7 @@ final class BrokerVariables {
     }
     addInitialControllers("KAFKA_INITIAL_CONTROLLERS", variables.get("KAFKA_INITIAL_CONTROLLERS"));
     addFormatOptions();
-    Listeners listeners = Listeners.of(config);
+    ConfiguredListeners listeners = ConfiguredListeners.of(config);
     if (bitnami
         && allowed
         && !config.has("zookeeper.connect")
@@ -189,7 +189,7 @@ final class BrokerVariables {
       if (!config.has("controller.quorum.bootstrap.servers")) {
         config.setDefault(
             "controller.quorum.voters",
-            id() + "@localhost:" + Listeners.of(config).port("CONTROLLER"));
+            id() + "@localhost:" + ConfiguredListeners.of(config).port("CONTROLLER"));
       }
     }
     return config.has("process.roles");
@@ -257,7 +257,7 @@ final class BrokerVariables {
       if (config.has(key) && !PodName.isNumber(config.get(key))) {
         PodName pod = PodName.parse(config.source(key), config.get(key));
         config.replace(key, Integer.toString(pod.ordinal()));
-        for (String voter : Variables.split(config.get("controller.quorum.voters"), ",")) {
+        for (String voter : EnvironmentVariables.split(config.get("controller.quorum.voters"), ",")) {
           int at = voter.indexOf('@');
           if (at > 0 && PodName.isHost(pod.name(), voter.substring(at + 1))) {
             config.replace(key, voter.substring(0, at));
@@ -282,7 +282,7 @@ final class BrokerVariables {
     }
     if (bitnami
         && !config.has("security.inter.broker.protocol")
-        && Listeners.of(config).protocols().containsKey("INTERNAL")) {
+        && ConfiguredListeners.of(config).protocols().containsKey("INTERNAL")) {
       config.setDefault("inter.broker.listener.name", "INTERNAL");
     }
   }
@@ -291,7 +291,7 @@ final class BrokerVariables {
     // The separator is a set of characters, like the shell's IFS. Its documented form for a line
     // break is the shell's $'\n'. White space always separates.
     String separators = variables.get(CREATE_TOPICS + "_SEPARATOR", ",");
-    String text = Variables.unquoted(variables.get(CREATE_TOPICS, ""));
+    String text = EnvironmentVariables.unquoted(variables.get(CREATE_TOPICS, ""));
     StringJoiner regex = new StringJoiner("|").add("\\s+");
     if (!separators.contains("\\n")) {
       separators.codePoints().forEach(c -> regex.add(Pattern.quote(Character.toString(c))));
@@ -299,7 +299,7 @@ final class BrokerVariables {
     // A comma inside the policy compact,delete does not start another topic.
     String topics =
         String.join(
-            " ", Variables.split(text, "(?!,(?:compact|delete)(?![\\w.:-]))(?:" + regex + ")"));
+            " ", EnvironmentVariables.split(text, "(?!,(?:compact|delete)(?![\\w.:-]))(?:" + regex + ")"));
     if (!topics.isEmpty()) {
       InitialTopic.parseAll(CREATE_TOPICS, topics);
       config.set(InitialTopic.KEY, topics, CREATE_TOPICS);
@@ -326,7 +326,7 @@ final class BrokerVariables {
           config.has("controller.quorum.voters")
               ? "controller.quorum.voters"
               : "controller.quorum.bootstrap.servers";
-      replicas = Math.max(1, Variables.split(config.get(quorum), ",").size());
+      replicas = Math.max(1, EnvironmentVariables.split(config.get(quorum), ",").size());
     } else if (!bitnami && (!roles.isEmpty() || hasDerivedListeners())) {
       return;
     } else {
@@ -353,7 +353,7 @@ final class BrokerVariables {
 
   /** Returns whether TLS, SASL, an authorizer or loopback listeners limit access to the broker. */
   boolean restrictsAccess() {
-    Listeners listeners = Listeners.of(config);
+    ConfiguredListeners listeners = ConfiguredListeners.of(config);
     return config.has("authorizer.class.name")
         || !listeners.arePlaintext()
         || (config.has("listeners") && listeners.areLoopback());
@@ -362,7 +362,7 @@ final class BrokerVariables {
   /** Returns the first log directory. */
   Path logDir() {
     List<String> dirs =
-        Variables.split(config.get(config.has("log.dirs") ? "log.dirs" : "log.dir"), ",");
+        EnvironmentVariables.split(config.get(config.has("log.dirs") ? "log.dirs" : "log.dir"), ",");
     return Path.of(dirs.isEmpty() ? "" : dirs.get(0));
   }
 

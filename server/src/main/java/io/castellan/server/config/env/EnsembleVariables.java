@@ -24,9 +24,9 @@ final class EnsembleVariables {
   private EnsembleVariables() {}
 
   /** Adds the {@code server.N}, {@code group.N} and {@code weight.N} keys. */
-  static void addServers(Variables variables, SourcedProperties config) {
+  static void addServers(EnvironmentVariables variables, SourcedProperties config) {
     for (String name : List.of("ZOO_SERVERS", "ZOOKEEPER_SERVERS")) {
-      String text = Variables.unquoted(variables.get(name, ""));
+      String text = EnvironmentVariables.unquoted(variables.get(name, ""));
       if (text.contains("=")) {
         addServerLines(name, text, config);
       } else {
@@ -39,7 +39,7 @@ final class EnsembleVariables {
 
   private static void addServerLines(String variable, String text, SourcedProperties config) {
     Set<String> keys = new HashSet<>();
-    for (String line : Variables.split(text, "[,\\s]+|;(?=server\\.\\d+=)")) {
+    for (String line : EnvironmentVariables.split(text, "[,\\s]+|;(?=server\\.\\d+=)")) {
       if (!SERVER_LINE.matcher(line).matches()) {
         throw new ConfigException(
             variable
@@ -57,7 +57,7 @@ final class EnsembleVariables {
   private static void addHostList(String variable, String text, SourcedProperties config) {
     Set<String> keys = new HashSet<>();
     // A semicolon separates servers in cp-zookeeper, but before a number it gives the client port.
-    for (String server : Variables.split(text, "[,\\s]+|;(?!\\d+([,;\\s]|$))")) {
+    for (String server : EnvironmentVariables.split(text, "[,\\s]+|;(?!\\d+([,;\\s]|$))")) {
       Matcher withId = WITH_ID.matcher(server);
       boolean hasId = withId.matches();
       String address = hasId ? withId.group(1) : server;
@@ -79,8 +79,8 @@ final class EnsembleVariables {
   }
 
   private static void addNumbered(
-      Variables variables, String name, String keyPrefix, SourcedProperties config) {
-    List<String> values = Variables.split(variables.get(name, ""), ";");
+      EnvironmentVariables variables, String name, String keyPrefix, SourcedProperties config) {
+    List<String> values = EnvironmentVariables.split(variables.get(name, ""), ";");
     for (int i = 0; i < values.size(); i++) {
       config.set(keyPrefix + (i + 1), values.get(i), name);
     }
@@ -109,7 +109,7 @@ final class EnsembleVariables {
    * variable, the id is that in myid, that of the server with this host's name, or 1.
    */
   static long myId(
-      Variables variables,
+      EnvironmentVariables variables,
       List<ServerLine> servers,
       Path dataDir,
       String hostName,
@@ -173,7 +173,7 @@ final class EnsembleVariables {
   }
 
   private static @Nullable Long storedId(String variable, Path file) {
-    String text = Files.exists(file) ? Variables.readFile(variable, file).trim() : "";
+    String text = Files.exists(file) ? EnvironmentVariables.readFile(variable, file).trim() : "";
     if (text.isEmpty()) {
       return null;
     }

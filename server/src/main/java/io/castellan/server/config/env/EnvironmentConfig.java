@@ -52,10 +52,10 @@ public record EnvironmentConfig(
       List<String> overrides,
       Map<String, String> systemProperties,
       Path root) {
-    Variables variables = new Variables(environment);
+    EnvironmentVariables variables = new EnvironmentVariables(environment);
     String dataDir = environment.getOrDefault("CASTELLAN_DATA_DIR", "");
-    Volumes volumes =
-        new Volumes(
+    ContainerVolumes volumes =
+        new ContainerVolumes(
             root,
             dataDir.isBlank() ? null : dataDir,
             systemProperties.getOrDefault(DEFAULT_DATA_DIR_PROPERTY, "data"));
@@ -102,7 +102,7 @@ public record EnvironmentConfig(
     }
     for (String name : variables.unread("CASTELLAN_CONSOLE_")) {
       (runsBroker ? broker.config() : zooKeeper.config())
-          .set(Variables.toKey(name), variables.get(name), name);
+          .set(EnvironmentVariables.toKey(name), variables.get(name), name);
     }
     variables.ignore(
         Pattern.compile("ALLOW_.+|ZOO(KEEPER)?_(SASL_)?CLIENT_(USER|PASSWORD)"),
@@ -130,7 +130,7 @@ public record EnvironmentConfig(
       ProcessSetup setup) {
     Path marker = broker.logDir().resolve(CHROOT_MARKER);
     boolean chroot = Files.exists(marker);
-    if (!chroot && noVariables && !Volumes.holdsKafkaData(broker.logDir())) {
+    if (!chroot && noVariables && !ContainerVolumes.holdsKafkaData(broker.logDir())) {
       chroot = true;
       setup.addFile(marker, CHROOT + "\n");
     }
@@ -145,7 +145,7 @@ public record EnvironmentConfig(
     }
   }
 
-  private static @Nullable String logLevel(Variables variables) {
+  private static @Nullable String logLevel(EnvironmentVariables variables) {
     String name =
         variables.firstSet(
             "KAFKA_LOG4J_ROOT_LOGLEVEL",
@@ -155,7 +155,7 @@ public record EnvironmentConfig(
     variables.ignore(
         Pattern.compile("(KAFKA|ZOOKEEPER)_LOG4J_.+"), "Castellan does not have Apache's loggers");
     // ZOO_LOG4J_PROP lists appenders after the level.
-    List<String> words = Variables.split(Variables.unquoted(variables.get(name, "")), ",");
+    List<String> words = EnvironmentVariables.split(EnvironmentVariables.unquoted(variables.get(name, "")), ",");
     if (words.isEmpty()) {
       return null;
     }
@@ -191,7 +191,7 @@ public record EnvironmentConfig(
     if (!withSources.equals(message)) {
       return withSources;
     }
-    for (String word : Variables.split(message, "\\.?([^\\w.-]+|$)")) {
+    for (String word : EnvironmentVariables.split(message, "\\.?([^\\w.-]+|$)")) {
       if (word.equals("dataDir") || word.equals("dataLogDir")) {
         return (word.equals("dataDir") ? "ZOO_DATA_DIR" : "ZOO_DATA_LOG_DIR")
             + " is not set: "

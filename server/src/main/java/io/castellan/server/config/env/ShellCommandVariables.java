@@ -41,7 +41,7 @@ final class ShellCommandVariables {
 
   private ShellCommandVariables() {}
 
-  static void reject(Variables variables, SourcedProperties config) {
+  static void reject(EnvironmentVariables variables, SourcedProperties config) {
     for (Command command : COMMANDS) {
       if (variables.get(command.name) == null) {
         continue;

@@ -167,7 +167,7 @@ public final class SourcedProperties {
   /** Returns the variables that set the keys which a message mentions, in the message's order. */
   public Set<String> sourcesMentionedIn(String message) {
     Set<String> sources = new LinkedHashSet<>();
-    for (String word : Variables.split(message, "\\.?([^\\w.-]+|$)")) {
+    for (String word : EnvironmentVariables.split(message, "\\.?([^\\w.-]+|$)")) {
       String key = entries.containsKey(word) ? word : word.replaceFirst("^zookeeper\\.", "");
       if (entries.containsKey(key)) {
         sources.add(source(key));

@@ -12,11 +12,11 @@ final class ZooKeeperSecurityVariables {
   private static final String CLIENT_TLS = "ZOO_TLS_CLIENT_ENABLE";
   private static final String QUORUM_TLS = "ZOO_TLS_QUORUM_ENABLE";
 
-  private final Variables variables;
+  private final EnvironmentVariables variables;
   private final SourcedProperties config;
   private final ProcessSetup setup;
 
-  ZooKeeperSecurityVariables(Variables variables, SourcedProperties config, ProcessSetup setup) {
+  ZooKeeperSecurityVariables(EnvironmentVariables variables, SourcedProperties config, ProcessSetup setup) {
     this.variables = variables;
     this.config = config;
     this.setup = setup;
@@ -84,11 +84,11 @@ final class ZooKeeperSecurityVariables {
         CLIENT_AUTH);
     config.set("sessionRequireClientSASLAuth", "true", CLIENT_AUTH);
     Map<String, String> users = users(CLIENT_AUTH, "ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS");
-    Credentials client =
-        Credentials.read(variables, "ZOO_CLIENT_USER", "ZOO_CLIENT_PASSWORD", null);
+    SaslUserPassword client =
+        SaslUserPassword.read(variables, "ZOO_CLIENT_USER", "ZOO_CLIENT_PASSWORD", null);
     if (!users.isEmpty()) {
       setup.addDigestUsers("Server", users);
-      Credentials login = client == null ? Credentials.first(users) : client;
+      SaslUserPassword login = client == null ? SaslUserPassword.first(users) : client;
       setup.addDigestLogin("Client", login.user(), login.password());
     }
   }
@@ -99,18 +99,18 @@ final class ZooKeeperSecurityVariables {
     }
     Map<String, String> users =
         users(QUORUM_AUTH, "ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS");
-    Credentials learner =
-        Credentials.read(variables, "ZOO_QUORUM_LEARNER_USER", "ZOO_QUORUM_LEARNER_PASSWORD", null);
+    SaslUserPassword learner =
+        SaslUserPassword.read(variables, "ZOO_QUORUM_LEARNER_USER", "ZOO_QUORUM_LEARNER_PASSWORD", null);
     if (!users.isEmpty()) {
       setup.addDigestUsers("QuorumServer", users);
-      Credentials login = learner == null ? Credentials.first(users) : learner;
+      SaslUserPassword login = learner == null ? SaslUserPassword.first(users) : learner;
       setup.addDigestLogin("QuorumLearner", login.user(), login.password());
     }
   }
 
   /** Returns the users of a feature, or none if they come from a JAAS file. */
   private Map<String, String> users(String feature, String usersName, String passwordsName) {
-    Map<String, String> users = Credentials.readAll(variables, usersName, passwordsName, null);
+    Map<String, String> users = SaslUserPassword.readAll(variables, usersName, passwordsName, null);
     if (users.isEmpty() && !setup.hasJaasFile()) {
       throw new ConfigException(
           feature + " is on, but there are no users. Set " + usersName + " and " + passwordsName);

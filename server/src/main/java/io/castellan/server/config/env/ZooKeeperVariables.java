@@ -53,8 +53,8 @@ final class ZooKeeperVariables {
   private static final Pattern SECURITY_OPTION =
       Pattern.compile("(?im)^[^#\\n]*-D(java\\.security|zookeeper\\.)[\\w.]*(auth|sasl|ssl|secure)");
 
-  private final Variables variables;
-  private final Volumes volumes;
+  private final EnvironmentVariables variables;
+  private final ContainerVolumes volumes;
   private final ProcessSetup setup;
   private final SourcedProperties config = new SourcedProperties(ConfigTable.zoo());
   private final Map<String, String> keysByLetters = new HashMap<>();
@@ -62,7 +62,7 @@ final class ZooKeeperVariables {
   private List<ServerLine> servers = List.of();
   private long myId;
 
-  ZooKeeperVariables(Variables variables, Volumes volumes, ProcessSetup setup) {
+  ZooKeeperVariables(EnvironmentVariables variables, ContainerVolumes volumes, ProcessSetup setup) {
     this.variables = variables;
     this.volumes = volumes;
     this.setup = setup;
@@ -161,7 +161,7 @@ final class ZooKeeperVariables {
   /** In the official image, these entries come last in zoo.cfg, so they replace other values. */
   private void addExtraEntries() {
     String name = "ZOO_CFG_EXTRA";
-    List<String> entries = Variables.split(Variables.unquoted(variables.get(name, "")), "\\s+");
+    List<String> entries = EnvironmentVariables.split(EnvironmentVariables.unquoted(variables.get(name, "")), "\\s+");
     for (int i = 0; i < entries.size(); i++) {
       String entry = entries.get(i);
       int equals = entry.indexOf('=');
@@ -226,7 +226,7 @@ final class ZooKeeperVariables {
         continue;
       }
       String remedy = "Set its JVM options in SERVER_JVMFLAGS, and do not mount it";
-      if (SECURITY_OPTION.matcher(Variables.readFile(name, script)).find()) {
+      if (SECURITY_OPTION.matcher(EnvironmentVariables.readFile(name, script)).find()) {
         throw new ConfigException(
             script + " has security options, but --from-env does not run shell scripts. " + remedy);
       }
@@ -247,7 +247,7 @@ final class ZooKeeperVariables {
     if (config.has("dataDir")) {
       dataLogDir = volumes.dataLogDirOf(Path.of(config.get("dataDir")));
     } else {
-      Volumes.ZooKeeperDirs dirs = volumes.zooKeeperDirs(brokerLogDir, selectedBy == null);
+      ContainerVolumes.ZooKeeperDirs dirs = volumes.zooKeeperDirs(brokerLogDir, selectedBy == null);
       config.setDefault("dataDir", dirs.dataDir().toString());
       dataLogDir = dirs.dataLogDir();
     }
@@ -256,8 +256,8 @@ final class ZooKeeperVariables {
       config.setDefault("dataLogDir", dataLogDir.toString());
     }
     if (!config.has("dataLogDir")
-        && Volumes.holdsZooKeeperFiles(dataDir, "snapshot.*")
-        && !Volumes.holdsZooKeeperFiles(dataDir, "log.*")) {
+        && ContainerVolumes.holdsZooKeeperFiles(dataDir, "snapshot.*")
+        && !ContainerVolumes.holdsZooKeeperFiles(dataDir, "log.*")) {
       variables.warn(
           dataDir
               + " has snapshots but no transaction log. If the log was on another volume, such as"

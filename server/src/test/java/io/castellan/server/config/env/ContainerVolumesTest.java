@@ -13,10 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class VolumesTest {
+class ContainerVolumesTest {
   private final FakeContainer container;
 
-  VolumesTest(@TempDir Path root) {
+  ContainerVolumesTest(@TempDir Path root) {
     container = new FakeContainer(root);
   }
 

@@ -12,23 +12,23 @@ import java.util.Map;
  * @param protocols the security protocol by listener name
  * @param endpoints the entries of the listeners key
  */
-record Listeners(Map<String, String> protocols, List<String> endpoints) {
-  static Listeners of(SourcedProperties config) {
+record ConfiguredListeners(Map<String, String> protocols, List<String> endpoints) {
+  static ConfiguredListeners of(SourcedProperties config) {
     String key = config.has("listeners") ? "listeners" : "advertised.listeners";
-    List<String> endpoints = Variables.split(config.get(key).toUpperCase(Locale.ROOT), ",");
+    List<String> endpoints = EnvironmentVariables.split(config.get(key).toUpperCase(Locale.ROOT), ",");
     Map<String, String> protocols = new LinkedHashMap<>();
     for (String endpoint : endpoints) {
       String name = endpoint.split(":", -1)[0];
       protocols.put(name, name.matches("SSL|SASL_SSL|SASL_PLAINTEXT") ? name : "PLAINTEXT");
     }
     String map = config.get("listener.security.protocol.map").toUpperCase(Locale.ROOT);
-    for (String entry : Variables.split(map, ",")) {
-      List<String> parts = Variables.split(entry, ":");
+    for (String entry : EnvironmentVariables.split(map, ",")) {
+      List<String> parts = EnvironmentVariables.split(entry, ":");
       if (parts.size() == 2) {
         protocols.replace(parts.get(0), parts.get(1));
       }
     }
-    return new Listeners(protocols, endpoints);
+    return new ConfiguredListeners(protocols, endpoints);
   }
 
   List<String> withTls() {

@@ -7,15 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A user name and password from a pair of Bitnami's variables. */
-record Credentials(String user, String password) {
+record SaslUserPassword(String user, String password) {
   /**
    * Reads one user. Returns null if neither variable is set. There is no default password, because
    * Bitnami's are public.
    *
    * @param defaultUser the name if only the password is set, or null if the name is required
    */
-  static @Nullable Credentials read(
-      Variables variables, String userName, String passwordName, @Nullable String defaultUser) {
+  static @Nullable SaslUserPassword read(
+      EnvironmentVariables variables, String userName, String passwordName, @Nullable String defaultUser) {
     String user = variables.get(userName);
     String password = variables.raw(passwordName);
     if (user == null && password == null) {
@@ -29,12 +29,12 @@ record Credentials(String user, String password) {
               + (user == null ? passwordName : userName)
               + " is. Set both");
     }
-    return new Credentials(checkName(userName, user), password);
+    return new SaslUserPassword(checkName(userName, user), password);
   }
 
   /** Reads two lists into the passwords by user name, in the order of the lists. */
   static Map<String, String> readAll(
-      Variables variables, String usersName, String passwordsName, @Nullable String defaultUser) {
+      EnvironmentVariables variables, String usersName, String passwordsName, @Nullable String defaultUser) {
     List<String> users = variables.list(usersName);
     List<String> passwords = variables.list(passwordsName);
     if (users.isEmpty() && passwords.size() == 1 && defaultUser != null) {
@@ -54,9 +54,9 @@ record Credentials(String user, String password) {
     return all;
   }
 
-  static Credentials first(Map<String, String> passwords) {
+  static SaslUserPassword first(Map<String, String> passwords) {
     Map.Entry<String, String> first = passwords.entrySet().iterator().next();
-    return new Credentials(first.getKey(), first.getValue());
+    return new SaslUserPassword(first.getKey(), first.getValue());
   }
 
   /** A name becomes part of a JAAS option name, where it cannot be quoted. */

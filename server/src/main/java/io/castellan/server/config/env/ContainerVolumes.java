@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An image's data directory is considered only if a volume is mounted there. Its existence says
  * nothing, because Castellan's image contains these directories to give new volumes their owner.
  */
-final class Volumes {
+final class ContainerVolumes {
   /** The value of CASTELLAN_DATA_DIR in Castellan's image. */
   private static final String IMAGE_DATA_DIR = "/var/lib/castellan";
 
@@ -48,7 +48,7 @@ final class Volumes {
    *     other images' directories are not considered
    * @param fallbackDir the data directory if none was chosen
    */
-  Volumes(Path root, @Nullable String chosenDir, String fallbackDir) {
+  ContainerVolumes(Path root, @Nullable String chosenDir, String fallbackDir) {
     this.root = root;
     this.defaultDir = Path.of(chosenDir == null ? fallbackDir : chosenDir);
     this.inImage = IMAGE_DATA_DIR.equals(chosenDir);
@@ -114,7 +114,7 @@ final class Volumes {
     addIfOnVolume(candidates, "/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs");
     addIfOnVolume(candidates, "/tmp/kafka-logs", "/tmp/kafka-logs");
     candidates.add(defaultDir.resolve("kafka"));
-    return choose(candidates, Volumes::holdsKafkaData, "KAFKA_LOG_DIRS");
+    return choose(candidates, ContainerVolumes::holdsKafkaData, "KAFKA_LOG_DIRS");
   }
 
   private void addIfOnVolume(List<Path> candidates, String dir, String top) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * the others can be reported as ignored. An empty variable counts as unset, because Compose turns
  * an undefined {@code ${NAME}} into one.
  */
-final class Variables {
+final class EnvironmentVariables {
   private static final int MAX_FILE_BYTES = 1 << 20;
   private static final String FILE_SUFFIX = "_FILE";
 
@@ -71,7 +71,7 @@ final class Variables {
   private final Set<String> used = new HashSet<>();
   private final List<String> warnings = new ArrayList<>();
 
-  Variables(Map<String, String> environment) {
+  EnvironmentVariables(Map<String, String> environment) {
     Map<String, String> files = new TreeMap<>();
     environment.forEach(
         (name, value) -> {
