@@ -350,6 +350,7 @@ gc_flags() {
   for word in ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $1; do
     case $word in
       -XX:+Use*GC) return ;;
+      -Xmx[!1-9]* | -Xmx*[!0-9]*? | -Xmx*[!0-9gGmMkK]) mib="" ;; # only plain numbers may reach shell arithmetic, which evaluates text
       -Xmx*[gG]) word=${word#-Xmx}; mib=$((${word%?} * 1024)) ;;
       -Xmx*[mM]) word=${word#-Xmx}; mib=${word%?} ;;
       -Xmx*[kK]) word=${word#-Xmx}; mib=$((${word%?} / 1024)) ;;

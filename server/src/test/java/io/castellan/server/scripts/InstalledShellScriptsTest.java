@@ -224,6 +224,14 @@ class InstalledShellScriptsTest {
   }
 
   @Test
+  void malformedHeapSizeReachesJvmWithoutShellEvaluation() throws Exception {
+    // In shell arithmetic, the first is a syntax error and the second would equal 4096.
+    for (String heap : List.of("-Xmx1.5g", "-Xmx2+2g")) {
+      assertEquals(List.of(heap), memoryFlags(Map.of("CASTELLAN_OPTS", heap), "castellan", "run"));
+    }
+  }
+
+  @Test
   void processCommandLineContainsApacheKafkaAndZooKeeperMainClassNames() throws Exception {
     Path file = home.resolve("config/server.properties");
 
