@@ -27,7 +27,8 @@ final class BrokerSaslVariables {
   private final String passwordsName;
   private final Map<String, String> scramUsers = new LinkedHashMap<>();
 
-  BrokerSaslVariables(EnvironmentVariables variables, SourcedProperties config, ProcessSetup setup) {
+  BrokerSaslVariables(
+      EnvironmentVariables variables, SourcedProperties config, ProcessSetup setup) {
     this.variables = variables;
     this.config = config;
     this.setup = setup;
@@ -43,7 +44,8 @@ final class BrokerSaslVariables {
       setup.addSystemProperty(ProcessSetup.JAAS_FILE_PROPERTY, jaasFile.toString());
     }
     addZooKeeperLogin();
-    Map<String, String> clients = SaslUserPassword.readAll(variables, usersName, passwordsName, "user");
+    Map<String, String> clients =
+        SaslUserPassword.readAll(variables, usersName, passwordsName, "user");
     List<String> listeners = ConfiguredListeners.of(config).withSasl();
     if (listeners.isEmpty() && !clients.isEmpty()) {
       throw new ConfigException(
@@ -52,7 +54,8 @@ final class BrokerSaslVariables {
               + " SASL_SSL in KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP, or remove the users");
     }
     List<String> controllers =
-        EnvironmentVariables.split(config.get("controller.listener.names").toUpperCase(Locale.ROOT), ",");
+        EnvironmentVariables.split(
+            config.get("controller.listener.names").toUpperCase(Locale.ROOT), ",");
     for (String listener : listeners) {
       config.setDefault(MECHANISMS, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
       if (controllers.contains(listener)) {
@@ -166,7 +169,9 @@ final class BrokerSaslVariables {
   }
 
   private static String jaasKey(String listener, String mechanism) {
-    return ConfiguredListeners.keyPrefix(listener) + mechanism.toLowerCase(Locale.ROOT) + ".sasl.jaas.config";
+    return ConfiguredListeners.keyPrefix(listener)
+        + mechanism.toLowerCase(Locale.ROOT)
+        + ".sasl.jaas.config";
   }
 
   private void addJaas(

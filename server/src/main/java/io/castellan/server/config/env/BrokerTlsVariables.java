@@ -21,7 +21,8 @@ final class BrokerTlsVariables {
   private final SourcedProperties config;
   private final ContainerVolumes volumes;
 
-  BrokerTlsVariables(EnvironmentVariables variables, SourcedProperties config, ContainerVolumes volumes) {
+  BrokerTlsVariables(
+      EnvironmentVariables variables, SourcedProperties config, ContainerVolumes volumes) {
     this.variables = variables;
     this.config = config;
     this.volumes = volumes;
@@ -72,7 +73,9 @@ final class BrokerTlsVariables {
       String passwordFile = variables.get(name);
       if (passwordFile != null) {
         config.derive(
-            "ssl." + part + ".password", EnvironmentVariables.readFile(name, secret(passwordFile)), name);
+            "ssl." + part + ".password",
+            EnvironmentVariables.readFile(name, secret(passwordFile)),
+            name);
       }
     }
   }
@@ -149,7 +152,8 @@ final class BrokerTlsVariables {
         prefix + "TRUSTSTORE_FILE");
     Path keyStore = bitnamiFile("zookeeper.keystore" + extension);
     if (keyStore != null) {
-      if (pem && !EnvironmentVariables.readFile(prefix + "TYPE", keyStore).contains("PRIVATE KEY")) {
+      if (pem
+          && !EnvironmentVariables.readFile(prefix + "TYPE", keyStore).contains("PRIVATE KEY")) {
         throw new ConfigException(
             prefix
                 + "TYPE is PEM, but "

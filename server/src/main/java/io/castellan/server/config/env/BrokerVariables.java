@@ -63,7 +63,8 @@ final class BrokerVariables {
   private final SourcedProperties config = new SourcedProperties(ConfigTable.broker());
   private final boolean bitnami;
 
-  BrokerVariables(EnvironmentVariables variables, ContainerVolumes volumes, List<String> overrides) {
+  BrokerVariables(
+      EnvironmentVariables variables, ContainerVolumes volumes, List<String> overrides) {
     this.variables = variables;
     this.volumes = volumes;
     this.bitnami = !variables.matching(BITNAMI_ONLY).isEmpty();
@@ -257,7 +258,8 @@ final class BrokerVariables {
       if (config.has(key) && !PodName.isNumber(config.get(key))) {
         PodName pod = PodName.parse(config.source(key), config.get(key));
         config.replace(key, Integer.toString(pod.ordinal()));
-        for (String voter : EnvironmentVariables.split(config.get("controller.quorum.voters"), ",")) {
+        for (String voter :
+            EnvironmentVariables.split(config.get("controller.quorum.voters"), ",")) {
           int at = voter.indexOf('@');
           if (at > 0 && PodName.isHost(pod.name(), voter.substring(at + 1))) {
             config.replace(key, voter.substring(0, at));
@@ -299,7 +301,9 @@ final class BrokerVariables {
     // A comma inside the policy compact,delete does not start another topic.
     String topics =
         String.join(
-            " ", EnvironmentVariables.split(text, "(?!,(?:compact|delete)(?![\\w.:-]))(?:" + regex + ")"));
+            " ",
+            EnvironmentVariables.split(
+                text, "(?!,(?:compact|delete)(?![\\w.:-]))(?:" + regex + ")"));
     if (!topics.isEmpty()) {
       InitialTopic.parseAll(CREATE_TOPICS, topics);
       config.set(InitialTopic.KEY, topics, CREATE_TOPICS);
@@ -362,7 +366,8 @@ final class BrokerVariables {
   /** Returns the first log directory. */
   Path logDir() {
     List<String> dirs =
-        EnvironmentVariables.split(config.get(config.has("log.dirs") ? "log.dirs" : "log.dir"), ",");
+        EnvironmentVariables.split(
+            config.get(config.has("log.dirs") ? "log.dirs" : "log.dir"), ",");
     return Path.of(dirs.isEmpty() ? "" : dirs.get(0));
   }
 

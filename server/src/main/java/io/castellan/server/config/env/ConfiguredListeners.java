@@ -15,7 +15,8 @@ import java.util.Map;
 record ConfiguredListeners(Map<String, String> protocols, List<String> endpoints) {
   static ConfiguredListeners of(SourcedProperties config) {
     String key = config.has("listeners") ? "listeners" : "advertised.listeners";
-    List<String> endpoints = EnvironmentVariables.split(config.get(key).toUpperCase(Locale.ROOT), ",");
+    List<String> endpoints =
+        EnvironmentVariables.split(config.get(key).toUpperCase(Locale.ROOT), ",");
     Map<String, String> protocols = new LinkedHashMap<>();
     for (String endpoint : endpoints) {
       String name = endpoint.split(":", -1)[0];

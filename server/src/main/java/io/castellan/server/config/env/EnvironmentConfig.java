@@ -155,7 +155,8 @@ public record EnvironmentConfig(
     variables.ignore(
         Pattern.compile("(KAFKA|ZOOKEEPER)_LOG4J_.+"), "Castellan does not have Apache's loggers");
     // ZOO_LOG4J_PROP lists appenders after the level.
-    List<String> words = EnvironmentVariables.split(EnvironmentVariables.unquoted(variables.get(name, "")), ",");
+    List<String> words =
+        EnvironmentVariables.split(EnvironmentVariables.unquoted(variables.get(name, "")), ",");
     if (words.isEmpty()) {
       return null;
     }

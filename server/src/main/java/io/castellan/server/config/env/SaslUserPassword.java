@@ -15,7 +15,10 @@ record SaslUserPassword(String user, String password) {
    * @param defaultUser the name if only the password is set, or null if the name is required
    */
   static @Nullable SaslUserPassword read(
-      EnvironmentVariables variables, String userName, String passwordName, @Nullable String defaultUser) {
+      EnvironmentVariables variables,
+      String userName,
+      String passwordName,
+      @Nullable String defaultUser) {
     String user = variables.get(userName);
     String password = variables.raw(passwordName);
     if (user == null && password == null) {
@@ -34,7 +37,10 @@ record SaslUserPassword(String user, String password) {
 
   /** Reads two lists into the passwords by user name, in the order of the lists. */
   static Map<String, String> readAll(
-      EnvironmentVariables variables, String usersName, String passwordsName, @Nullable String defaultUser) {
+      EnvironmentVariables variables,
+      String usersName,
+      String passwordsName,
+      @Nullable String defaultUser) {
     List<String> users = variables.list(usersName);
     List<String> passwords = variables.list(passwordsName);
     if (users.isEmpty() && passwords.size() == 1 && defaultUser != null) {

@@ -16,7 +16,8 @@ final class ZooKeeperSecurityVariables {
   private final SourcedProperties config;
   private final ProcessSetup setup;
 
-  ZooKeeperSecurityVariables(EnvironmentVariables variables, SourcedProperties config, ProcessSetup setup) {
+  ZooKeeperSecurityVariables(
+      EnvironmentVariables variables, SourcedProperties config, ProcessSetup setup) {
     this.variables = variables;
     this.config = config;
     this.setup = setup;
@@ -100,7 +101,8 @@ final class ZooKeeperSecurityVariables {
     Map<String, String> users =
         users(QUORUM_AUTH, "ZOO_QUORUM_SERVER_USERS", "ZOO_QUORUM_SERVER_PASSWORDS");
     SaslUserPassword learner =
-        SaslUserPassword.read(variables, "ZOO_QUORUM_LEARNER_USER", "ZOO_QUORUM_LEARNER_PASSWORD", null);
+        SaslUserPassword.read(
+            variables, "ZOO_QUORUM_LEARNER_USER", "ZOO_QUORUM_LEARNER_PASSWORD", null);
     if (!users.isEmpty()) {
       setup.addDigestUsers("QuorumServer", users);
       SaslUserPassword login = learner == null ? SaslUserPassword.first(users) : learner;

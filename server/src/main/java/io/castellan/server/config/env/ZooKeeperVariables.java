@@ -51,7 +51,8 @@ final class ZooKeeperVariables {
 
   /** A system property about authentication or TLS, outside a shell comment. */
   private static final Pattern SECURITY_OPTION =
-      Pattern.compile("(?im)^[^#\\n]*-D(java\\.security|zookeeper\\.)[\\w.]*(auth|sasl|ssl|secure)");
+      Pattern.compile(
+          "(?im)^[^#\\n]*-D(java\\.security|zookeeper\\.)[\\w.]*(auth|sasl|ssl|secure)");
 
   private final EnvironmentVariables variables;
   private final ContainerVolumes volumes;
@@ -161,7 +162,8 @@ final class ZooKeeperVariables {
   /** In the official image, these entries come last in zoo.cfg, so they replace other values. */
   private void addExtraEntries() {
     String name = "ZOO_CFG_EXTRA";
-    List<String> entries = EnvironmentVariables.split(EnvironmentVariables.unquoted(variables.get(name, "")), "\\s+");
+    List<String> entries =
+        EnvironmentVariables.split(EnvironmentVariables.unquoted(variables.get(name, "")), "\\s+");
     for (int i = 0; i < entries.size(); i++) {
       String entry = entries.get(i);
       int equals = entry.indexOf('=');

@@ -48,7 +48,8 @@ public record QuorumVoter(int id, HostPort address) {
     int at = text.indexOf('@');
     // As in Apache Kafka, an empty host name means the loopback address.
     String address = text.substring(at + 1).replaceFirst("^:(?=\\d+$)", "localhost:");
-    return new QuorumVoter(Integer.parseInt(text.substring(0, at)), HostPort.parse(key, address, 0));
+    return new QuorumVoter(
+        Integer.parseInt(text.substring(0, at)), HostPort.parse(key, address, 0));
   }
 
   /** Returns the ids of the voters. */
