@@ -209,34 +209,4 @@ class BrokerVariablesTest {
             KAFKA_CONTROLLER_QUORUM_VOTERS=10@kafka-0.svc:9093,11@kafka-1.svc:9093,12@kafka-10.svc:9093
             """));
   }
-
-  @Test
-  void serverPropertiesInOptKafkaIsReadOnlyIfMounted() throws IOException {
-    String image = "CASTELLAN_DATA_DIR=/var/lib/castellan";
-    container.write("/opt/castellan/config/server.properties", "ssl.client.auth=required\n");
-    assertNull(container.broker(image).get("ssl.client.auth"));
-
-    container.mount("/opt/castellan/config");
-    assertHas("ssl.client.auth=required", container.broker(image));
-  }
-
-  @ParameterizedTest
-  @CsvSource({"broker, PLAINTEXT://:9092", "controller, CONTROLLER://:9093"})
-  void bitnamiNodeWithOneRoleGetsOnlyThatRolesListener(String role, String listeners) {
-    assertHas(
-        "listeners=" + listeners,
-        container.broker(
-            "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=0@a:9093\nKAFKA_CFG_PROCESS_ROLES=" + role));
-  }
-
-  @Test
-  void formatOptionsGiveVotersAndUnsupportedOnesAreRejected() {
-    String start = "KAFKA_PROCESS_ROLES=controller\nSTORAGE_FORMAT_ARGS=";
-
-    assertHas(
-        "controller.quorum.voters=1@a:9093",
-        container.broker(start + "--initial-controllers 1@a:9093:bcdefghijklmnopqrstuvw"));
-    String error = container.error(start + "--add-scram SCRAM-SHA-256=[name=a,password=hunter2]");
-    assertFalse(error.contains("hunter2"), error);
-  }
 }

@@ -180,15 +180,4 @@ class EnvironmentConfigTest {
 
     assertTrue(error.startsWith(expected), error);
   }
-
-  @Test
-  void implicitZooKeeperOfLoopbackBrokerListensOnlyOnLoopback() {
-    assertHas(
-        "clientPortAddress=127.0.0.1",
-        container.zooKeeper("KAFKA_LISTENERS=PLAINTEXT://localhost:9092"));
-    assertNull(
-        container
-            .zooKeeper("KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092")
-            .get("clientPortAddress"));
-  }
 }

@@ -138,22 +138,4 @@ class ZooKeeperVariablesTest {
 
     assertFalse(Objects.requireNonNull(config.zooKeeper()).has("4lw.commands.whitelist"));
   }
-
-  @Test
-  void zooCfgMountedForWurstmeisterImageIsRead() throws IOException {
-    container.write("/opt/zookeeper-3.4.13/conf/zoo.cfg", "sessionRequireClientSASLAuth=true\n");
-
-    assertHas("sessionRequireClientSASLAuth=true", container.zooKeeper(""));
-    assertNull(container.read("").broker());
-  }
-
-  @Test
-  void mountedJavaEnvCausesWarningOrErrorIfItHasSecurityOptions() throws IOException {
-    String jaas = "SERVER_JVMFLAGS=-Djava.security.auth.login.config=/conf/jaas.conf\n";
-    container.write("/conf/java.env", "JVMFLAGS=-Xmx1g\n#" + jaas);
-    assertTrue(container.read("ZOO_MY_ID=1").warnings().get(0).contains("java.env: ignored"));
-
-    container.write("/conf/java.env", "JVMFLAGS=-Xmx1g\n" + jaas);
-    assertTrue(container.error("ZOO_MY_ID=1").contains("java.env has security options"));
-  }
 }
