@@ -1,12 +1,11 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.TimeParameter;
 import io.castellan.server.console.common.Urls;
 import io.castellan.server.console.web.Description;
-import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDateTime;
-import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -35,9 +34,6 @@ public record MessageQuery(
 
   private static final int MAX_FILTER_CHARS = 200;
 
-  /** The end of the year 9999. */
-  private static final long MAX_TIME_MS = 253_402_300_799_999L;
-
   /** Where reading starts. */
   public enum Start {
     /** At the end, reading backward. */
@@ -61,7 +57,7 @@ public record MessageQuery(
       throw ConsoleException.badRequest("offset must not be negative.");
     }
     if (time != null) {
-      parseTime(time);
+      TimeParameter.parse(time);
     }
     if (Stream.of(key, value, header)
         .anyMatch(text -> text != null && text.length() > MAX_FILTER_CHARS)) {
@@ -110,7 +106,7 @@ public record MessageQuery(
   }
 
   long timeMs() {
-    return parseTime(Objects.requireNonNull(time));
+    return TimeParameter.parse(Objects.requireNonNull(time));
   }
 
   int limitOr(int defaultLimit, int maxLimit) {
@@ -118,29 +114,5 @@ public record MessageQuery(
       throw ConsoleException.badRequest("limit must be from 1 to " + maxLimit + ".");
     }
     return limit == null ? defaultLimit : limit;
-  }
-
-  private static long parseTime(String text) {
-    String iso = text.strip().replace(' ', 'T');
-    long millis;
-    try {
-      if (iso.matches("\\d{1,15}")) {
-        millis = Long.parseLong(iso);
-      } else if (iso.matches(".*T.*[Z+-].*")) {
-        millis = OffsetDateTime.parse(iso).toInstant().toEpochMilli();
-      } else {
-        millis =
-            LocalDateTime.parse(iso.contains("T") ? iso : iso + "T00:00")
-                .toInstant(ZoneOffset.UTC)
-                .toEpochMilli();
-      }
-    } catch (DateTimeException | ArithmeticException e) {
-      millis = -1;
-    }
-    if (millis < 0 || millis > MAX_TIME_MS) {
-      throw ConsoleException.badRequest(
-          "time must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the epoch.");
-    }
-    return millis;
   }
 }
