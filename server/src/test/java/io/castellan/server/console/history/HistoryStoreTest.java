@@ -202,7 +202,7 @@ class HistoryStoreTest {
     Map<SeriesKey, Float> sample = randomSample(1_000, random);
     long end = START + 15 * DAY;
     try (HistoryStore store = open()) {
-      for (long time = START; time <= end; time += INTERVAL) {
+      for (long time = START; time <= end; time += intervalAt(end - time)) {
         sample.replaceAll((key, value) -> random.nextFloat() * 1e6f);
         store.append(time, sample);
       }
@@ -215,6 +215,11 @@ class HistoryStoreTest {
       System.out.println("History of 15 days and 1,000 topics bytes=" + bytes);
       assertTrue(2 * bytes < 200_000_000, "two copies exist while the archive is replaced");
     }
+  }
+
+  /** Skips the samples that downsampling would merge by the end. Every stored row is still filled. */
+  private static long intervalAt(long ageMs) {
+    return Math.max(INTERVAL, HistoryTier.covering(ageMs - DAY / 4).stepMs);
   }
 
   private static Map<SeriesKey, Float> randomSample(int topics, Random random) {
