@@ -116,6 +116,12 @@ final class NodeConsole implements LocalServers, AutoCloseable {
   }
 
   @Override
+  public boolean isClusterEmpty() {
+    KafkaBroker broker = runningBroker.get();
+    return broker != null && broker.lifecycle().metadataCache().image().topics().isEmpty();
+  }
+
+  @Override
   public List<MetricsSource> metrics() {
     List<MetricsSource> sources = new ArrayList<>();
     ZooKeeperServer zooKeeper = runningZooKeeper.get();

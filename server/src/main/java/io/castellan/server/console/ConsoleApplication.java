@@ -47,6 +47,7 @@ final class ConsoleApplication implements AutoCloseable {
   synchronized ConsoleDispatcher dispatcher(int port) {
     if (dispatcher == null) {
       dispatcher = new ConsoleDispatcher(cluster.config(), port, routes(), authenticator());
+      history.onConsoleOpened();
     }
     return dispatcher;
   }

@@ -18,6 +18,11 @@ public interface LocalServers {
     return null;
   }
 
+  /** Returns whether the local broker is running and knows of no topic in its cluster. */
+  default boolean isClusterEmpty() {
+    return false;
+  }
+
   /** Returns the metrics of the servers that are running. */
   default List<MetricsSource> metrics() {
     return List.of();

@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * Nothing here checks a viewer's permissions. Thread-safe.
  *
  * <p>The event loop only submits each sample to a worker thread. The client, the sampler and the
- * store are created there on first use, so they do not slow the start of the servers.
+ * store are created there on first use, so they do not slow the start of the servers. A cluster
+ * without topics is not sampled until someone opens the console, so an unused server stays small.
  */
 public final class ClusterHistory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClusterHistory.class);
@@ -41,7 +42,12 @@ public final class ClusterHistory implements AutoCloseable {
   private volatile @Nullable ClusterSample latestSample;
   private volatile @Nullable String failure;
   private volatile boolean lacksPermissions;
+  private volatile boolean isConsoleOpened;
   private volatile long lastSampleMs;
+
+  /** When a sample was last skipped because the cluster had no topics, or -1. */
+  private volatile long emptyAtMs = -1;
+
   private @Nullable HistoryStore store;
   private boolean closed;
 
@@ -62,20 +68,24 @@ public final class ClusterHistory implements AutoCloseable {
    */
   public static ClusterHistory start(ClusterAccess cluster) {
     ClusterHistory history = new ClusterHistory(cluster);
-    ConsoleKafkaAccess access = cluster.config().kafka();
-    KafkaClientSecurityConfig security = access == null ? null : access.background();
-    if (access != null && security != null) {
-      long intervalMs = history.config.intervalMs();
-      cluster
-          .transport()
-          .eventLoops()
-          .scheduleAtFixedRate(
-              () -> history.submitSample(security, access.restrictsAccess()),
-              Math.min(FIRST_SAMPLE_DELAY_MS, intervalMs),
-              intervalMs,
-              TimeUnit.MILLISECONDS);
-    }
+    long intervalMs = history.config.intervalMs();
+    cluster
+        .transport()
+        .eventLoops()
+        .scheduleAtFixedRate(
+            history::submitSample,
+            Math.min(FIRST_SAMPLE_DELAY_MS, intervalMs),
+            intervalMs,
+            TimeUnit.MILLISECONDS);
     return history;
+  }
+
+  /** Takes a sample now if there is none yet, and from now on samples an empty cluster too. */
+  public void onConsoleOpened() {
+    isConsoleOpened = true;
+    if (lastSampleMs == 0) {
+      submitSample();
+    }
   }
 
   /** Adds a listener. While there is one, the cluster is sampled even if history is disabled. */
@@ -163,9 +173,16 @@ public final class ClusterHistory implements AutoCloseable {
     return store;
   }
 
-  private void submitSample(KafkaClientSecurityConfig security, boolean restricted) {
-    if (config.enabled() || !listeners.isEmpty()) {
-      worker.tryExecute(() -> sample(security, restricted));
+  private void submitSample() {
+    ConsoleKafkaAccess access = cluster.config().kafka();
+    KafkaClientSecurityConfig security = access == null ? null : access.background();
+    if (access == null || security == null || (!config.enabled() && listeners.isEmpty())) {
+      return;
+    }
+    if (!isConsoleOpened && listeners.isEmpty() && cluster.servers().isClusterEmpty()) {
+      emptyAtMs = System.currentTimeMillis();
+    } else {
+      worker.tryExecute(() -> sample(security, access.restrictsAccess()));
     }
   }
 
@@ -181,7 +198,7 @@ public final class ClusterHistory implements AutoCloseable {
       if (client == null) {
         client = cluster.kafkaClients().create(security);
         kafka = client;
-        sampler = new ClusterSampler(client, restricted);
+        sampler = new ClusterSampler(client, restricted, emptyAtMs);
       }
       ClusterSampler.Result result = Objects.requireNonNull(sampler).sample(nowMs);
       target.append(nowMs, result.values());

@@ -27,7 +27,7 @@ final class ClusterSampler {
 
   private final KafkaClusterClient kafka;
   private final boolean restricted;
-  private final TrafficTracker traffic = new TrafficTracker();
+  private final TrafficTracker traffic;
 
   /**
    * A sample and the values to store.
@@ -41,10 +41,12 @@ final class ClusterSampler {
    * Creates a sampler.
    *
    * @param restricted whether the cluster may deny the client anything
+   * @param emptyAtMs a recent time at which the cluster had no topics, or -1
    */
-  ClusterSampler(KafkaClusterClient kafka, boolean restricted) {
+  ClusterSampler(KafkaClusterClient kafka, boolean restricted, long emptyAtMs) {
     this.kafka = kafka;
     this.restricted = restricted;
+    traffic = new TrafficTracker(emptyAtMs);
   }
 
   /**

@@ -17,7 +17,16 @@ final class TrafficTracker {
   private Map<PartitionId, PartitionProgress> partitions = new HashMap<>();
 
   /** The time of the previous sample, or -1. */
-  private long previousMs = -1;
+  private long previousMs;
+
+  /**
+   * Creates a tracker.
+   *
+   * @param emptyAtMs a recent time at which the cluster had no topics, or -1
+   */
+  TrafficTracker(long emptyAtMs) {
+    previousMs = emptyAtMs;
+  }
 
   /**
    * Fetches the end offsets, and returns each topic's traffic since the previous call.

@@ -1,6 +1,7 @@
 package io.castellan.server.console.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -196,8 +197,17 @@ class HistoryRoutesTest {
   }
 
   @Test
-  void journalIsPlainFileInTheLogDirectory() throws Exception {
-    assertTrue(Files.size(directory.resolve("kafka").resolve(HistoryStore.JOURNAL_FILE)) > 0);
+  void firstTopicStartsSamplingWithoutAnyRequest(@TempDir Path other) throws Exception {
+    Path journal = other.resolve("kafka").resolve(HistoryStore.JOURNAL_FILE);
+    try (NodeWithConsole unopened =
+            NodeWithConsole.open(other, Map.of("castellan.console.history.interval.ms", "1000"));
+        Admin admin = unopened.admin()) {
+      admin.describeCluster().clusterId().get();
+      assertFalse(Files.exists(journal));
+
+      admin.createTopics(List.of(new NewTopic("first", 1, (short) 1))).all().get();
+      ConsoleHttpClient.await(() -> journal.toFile().length() > 0);
+    }
   }
 
   @Test
