@@ -36,9 +36,6 @@ public record HistoryQuery(
       throw ConsoleException.badRequest(
           "broker applies only to size, and not together with topic.");
     }
-    if (metric == HistoryMetric.LAG && group == null && topic == null) {
-      throw ConsoleException.badRequest("lag needs a group, a topic or both.");
-    }
     if (group != null && group.length() > MAX_NAME_LENGTH) {
       throw ConsoleException.badRequest("group is too long.");
     }

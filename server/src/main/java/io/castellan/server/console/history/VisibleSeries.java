@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 final class VisibleSeries {
   private static final int MAX_LINES = 6;
 
-  /** How many of a topic's groups are checked for the viewer's permission. */
+  /** How many of the most lagging groups are checked for the viewer's permission. */
   private static final int MAX_CANDIDATE_GROUPS = 200;
 
   private VisibleSeries() {}
@@ -77,7 +78,7 @@ final class VisibleSeries {
           List.of(SeriesSelection.of("Live brokers", SeriesKey.ofCluster(Measure.LIVE_BROKERS)));
       case LAG -> {
         if (query.group() == null) {
-          yield lagOfTopic(kafka, store, topic);
+          yield lagByGroup(kafka, store, topic.isEmpty() ? visibleTopics(kafka) : Set.of(topic));
         }
         yield topic.isEmpty()
             ? lagOfGroup(kafka, store, query.group())
@@ -89,10 +90,7 @@ final class VisibleSeries {
   /** Returns the total over the topics that the viewer may describe, and those that lag most. */
   private static List<SeriesSelection> lagOfGroup(
       KafkaClusterClient kafka, HistoryStore store, String group) {
-    Set<String> topics =
-        kafka.allMetadata().topics().stream()
-            .map(topic -> String.valueOf(topic.name()))
-            .collect(Collectors.toSet());
+    Set<String> topics = visibleTopics(kafka);
     Predicate<SeriesKey> visible =
         key ->
             key.measure() == Measure.LAG
@@ -100,7 +98,7 @@ final class VisibleSeries {
                 && topics.contains(key.topic());
     List<SeriesSelection> lines = new ArrayList<>();
     lines.add(new SeriesSelection("Total", SeriesKey.ofLag(group, ""), visible));
-    List<SeriesKey> largest = largestFirst(store, visible, MAX_LINES - 1);
+    List<SeriesKey> largest = largestFirst(store.latest(visible), MAX_LINES - 1);
     if (largest.size() > 1) {
       largest.stream()
           .sorted(Comparator.comparing(SeriesKey::topic))
@@ -109,29 +107,37 @@ final class VisibleSeries {
     return lines;
   }
 
-  /** Returns the groups that lag most in a topic, of those that the viewer may describe. */
-  private static List<SeriesSelection> lagOfTopic(
-      KafkaClusterClient kafka, HistoryStore store, String topic) {
-    List<SeriesKey> candidates =
-        largestFirst(
-            store,
-            key -> key.measure() == Measure.LAG && key.topic().equals(topic),
-            MAX_CANDIDATE_GROUPS);
-    Set<String> groups =
-        ResourcePermissions.describableGroups(
-            kafka, candidates.stream().map(SeriesKey::subject).toList());
+  /** Returns the groups that lag most in some topics, of those that the viewer may describe. */
+  private static List<SeriesSelection> lagByGroup(
+      KafkaClusterClient kafka, HistoryStore store, Set<String> topics) {
+    Predicate<SeriesKey> inTopics =
+        key -> key.measure() == Measure.LAG && topics.contains(key.topic());
+    Map<String, Float> totals = new TreeMap<>();
+    store.latest(inTopics).forEach((key, lag) -> totals.merge(key.subject(), lag, Float::sum));
+    List<String> candidates = largestFirst(totals, MAX_CANDIDATE_GROUPS);
+    Set<String> groups = ResourcePermissions.describableGroups(kafka, candidates);
     return candidates.stream()
-        .filter(key -> groups.contains(key.subject()))
+        .filter(groups::contains)
         .limit(MAX_LINES)
-        .sorted(Comparator.comparing(SeriesKey::subject))
-        .map(key -> SeriesSelection.of(key.subject(), key))
+        .sorted()
+        .map(
+            group ->
+                new SeriesSelection(
+                    group,
+                    SeriesKey.ofLag(group, ""),
+                    inTopics.and(key -> key.subject().equals(group))))
         .toList();
   }
 
-  private static List<SeriesKey> largestFirst(
-      HistoryStore store, Predicate<SeriesKey> filter, int limit) {
-    return store.latest(filter).entrySet().stream()
-        .sorted(Map.Entry.<SeriesKey, Float>comparingByValue().reversed())
+  private static Set<String> visibleTopics(KafkaClusterClient kafka) {
+    return kafka.allMetadata().topics().stream()
+        .map(topic -> String.valueOf(topic.name()))
+        .collect(Collectors.toSet());
+  }
+
+  private static <K> List<K> largestFirst(Map<K, Float> lags, int limit) {
+    return lags.entrySet().stream()
+        .sorted(Map.Entry.<K, Float>comparingByValue().reversed())
         .limit(limit)
         .map(Map.Entry::getKey)
         .toList();

@@ -142,6 +142,8 @@ class HistoryRoutesTest {
     assertEquals(Map.of("Total", 47.0, "orders", 7.0, "payroll", 40.0), latest(superUser, ofGroup));
     assertEquals(Map.of("Total", 7.0), latest(alice, ofGroup));
     assertEquals(Map.of(GROUP, 7.0), latest(alice, "lag?topic=orders"));
+    assertEquals(Map.of(GROUP, 47.0, "audit", 100.0), latest(superUser, "lag"));
+    assertEquals(Map.of(GROUP, 7.0), latest(alice, "lag"));
     alice.get("/api/v1/history/" + ofGroup + "&topic=payroll").expect(403);
     alice.get("/api/v1/history/lag?group=audit").expect(403);
   }
@@ -170,7 +172,6 @@ class HistoryRoutesTest {
     for (String chart :
         List.of(
             "cpu",
-            "lag",
             "size?range=0h",
             "size?range=week",
             "live_brokers?topic=orders",

@@ -217,7 +217,9 @@ class HistoryStoreTest {
     }
   }
 
-  /** Skips the samples that downsampling would merge by the end. Every stored row is still filled. */
+  /**
+   * Skips the samples that downsampling would merge by the end. Every stored row is still filled.
+   */
   private static long intervalAt(long ageMs) {
     return Math.max(INTERVAL, HistoryTier.covering(ageMs - DAY / 4).stepMs);
   }
