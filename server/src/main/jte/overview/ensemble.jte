@@ -2,6 +2,7 @@
 @import io.castellan.server.console.health.EnsembleHealth
 @param EnsembleHealth ensemble
 !{boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;}
+!{boolean hasIds = ensemble.members().stream().anyMatch(member -> member.id() != null);}
 <section class="card ensemble" aria-labelledby="ensemble-title">
   <div class="toolbar">
     <h2 id="ensemble-title">${isZooKeeper ? "ZooKeeper ensemble" : "Metadata quorum"}</h2>
@@ -12,11 +13,11 @@
   @else
     <div class="table-scroll" tabindex="0">
       <table>
-        <thead><tr><th scope="col">${isZooKeeper ? "Server" : "Voter"}</th><th scope="col">Role</th><th scope="col">Address</th></tr></thead>
+        <thead><tr>@if(hasIds)<th scope="col">${isZooKeeper ? "Server" : "Voter"}</th>@endif<th scope="col">Role</th><th scope="col">Address</th></tr></thead>
         <tbody>
         @for(var member : ensemble.members())
           <tr>
-            <th scope="row">${member.id() == null ? "–" : member.id().toString()}</th>
+            @if(hasIds)<th scope="row">${member.id() == null ? "–" : member.id().toString()}</th>@endif
             <td><span class="badge role ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "error"}" title="${member.failure()}">${member.role() == Role.UNKNOWN ? "down" : member.role().label()}</span></td>
             <td class="mono">${member.address() == null ? "–" : member.address()}</td>
           </tr>

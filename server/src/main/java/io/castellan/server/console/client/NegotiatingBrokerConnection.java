@@ -127,10 +127,16 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
             result.completeExceptionally(
                 reason.contains("failed to authenticate")
                     ? ConsoleException.unauthenticated("Kafka rejected the credentials.")
-                    : ConsoleException.unavailable("No response from the " + reason + "."));
+                    : ConsoleException.unavailable(
+                        "No response from the " + shorten(reason) + "."));
           }
         });
     return result;
+  }
+
+  /** Removes the system call and the repeated address from Netty's message for a failed connect. */
+  private static String shorten(String reason) {
+    return reason.replaceFirst("cannot be reached: .*Connection refused.*", "connection refused");
   }
 
   @Override

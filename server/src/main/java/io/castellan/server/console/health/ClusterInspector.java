@@ -7,12 +7,14 @@ import static io.castellan.server.console.health.ProblemKind.LOG_DIR_FILLING;
 import static io.castellan.server.console.health.ProblemKind.LOG_DIR_OFFLINE;
 import static io.castellan.server.console.health.ProblemKind.NO_QUORUM;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleKafkaAccess;
 import io.castellan.server.console.client.ClusterAccess;
 import io.castellan.server.console.client.ClusterPermissions;
 import io.castellan.server.console.client.EnsembleStatus;
 import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.SupportedApis;
 import io.castellan.server.console.client.ZooKeeperSession;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.ClusterSnapshot.KafkaState;
@@ -153,7 +155,8 @@ public final class ClusterInspector implements AutoCloseable {
       Long leaderId = ensemble.leaderId();
       return leaderId == null ? null : leaderId.intValue();
     }
-    boolean isRandom = isRemote && ensemble == null && MetadataQuorumProbe.isSupported(kafka);
+    boolean isRandom =
+        isRemote && ensemble == null && SupportedApis.include(kafka, ApiKey.DESCRIBE_QUORUM);
     return isRandom || metadata.controllerId() < 0 ? null : metadata.controllerId();
   }
 

@@ -24,8 +24,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the groups' lag from the history, limited to the groups and topics a user may describe. */
 final class GroupLagLookup {
-  /** Lag must grow for this many samples, so that one burst of records is not a problem. */
-  private static final int GROWTH_SAMPLES = 10;
+  /**
+   * Lag must grow for this many samples. With fewer, the lag of a healthy group, which rises and
+   * falls with its commits, often looks like growth by chance.
+   */
+  private static final int GROWTH_SAMPLES = 20;
 
   private static final long MAX_WINDOW_MS = Duration.ofMinutes(30).toMillis();
 

@@ -1,8 +1,6 @@
 package io.castellan.server.console.health;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
@@ -28,16 +26,6 @@ final class MetadataQuorumProbe {
                   "__cluster_metadata", List.of(new DescribeQuorum.Request.Partition(0)))));
 
   private volatile long retryAtMs = Long.MIN_VALUE;
-
-  /** Returns whether the cluster has a metadata quorum. This needs no permission. */
-  static boolean isSupported(KafkaClusterClient kafka) {
-    ApiVersions.Request request = new ApiVersions.Request("", "", null, -1);
-    return kafka
-        .sendToAnyBroker(KafkaCall.of(request, ApiVersions.Response.class).versions(0, 0))
-        .apiKeys()
-        .stream()
-        .anyMatch(api -> api.apiKey() == ApiKey.DESCRIBE_QUORUM.id());
-  }
 
   /**
    * Returns the state of the quorum.

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class OverviewRoutesTest {
   private static final String CONSOLE = "castellan.console.";
+  private static final Pattern CHART_SOURCE = Pattern.compile("data-chart-source=\"([^\"]+)\"");
   private static final long HOUR_AGO_MS =
       System.currentTimeMillis() - Duration.ofHours(1).toMillis();
 
@@ -66,6 +68,14 @@ class OverviewRoutesTest {
         Admin admin = node.admin()) {
       ConsoleHttpClient console = node.client();
       console.get("/").expect(200).expectText("bootstrap.servers=" + node.bootstrapServers());
+      List<String> charts =
+          CHART_SOURCE
+              .matcher(console.get("/").body())
+              .results()
+              .map(match -> match.group(1))
+              .toList();
+      assertEquals(4, charts.size());
+      charts.forEach(source -> console.get(source).expect(200));
       JsonNode empty = console.api("/overview");
       assertEquals(
           admin.describeCluster().clusterId().get(), empty.at("/kafka/clusterId").asText());
