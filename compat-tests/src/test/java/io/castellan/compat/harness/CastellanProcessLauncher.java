@@ -109,6 +109,18 @@ public final class CastellanProcessLauncher {
         writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
   }
 
+  /** Starts both servers from the zoo.cfg and server.properties that a directory already has. */
+  public static ServerProcess withConfigFiles(Path directory, ReadinessProbe ready) {
+    return start(
+        directory,
+        ready,
+        JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
+        "--zoo-cfg",
+        "zoo.cfg",
+        "--server-properties",
+        "server.properties");
+  }
+
   /**
    * Writes zoo.cfg and server.properties, and returns the command-line options that pass both files
    * to Castellan.
