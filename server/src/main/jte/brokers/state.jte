@@ -1,9 +1,9 @@
 @import io.castellan.server.console.brokers.BrokerList
-@import io.castellan.server.console.brokers.LogDirectory
+@import io.castellan.server.console.brokers.BrokerLogDirectory
 @param BrokerList.BrokerSummary broker
 @if(!broker.live())
   <span class="badge error">Down</span>
-@elseif(broker.logDirs().stream().anyMatch(LogDirectory::offline))
+@elseif(broker.logDirs().stream().anyMatch(BrokerLogDirectory::offline))
   <span class="badge error">Log directory offline</span>
 @else
   <span class="badge ok">Running</span>

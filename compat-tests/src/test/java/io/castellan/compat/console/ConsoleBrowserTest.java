@@ -405,7 +405,7 @@ class ConsoleBrowserTest {
   @Test
   @Order(Integer.MAX_VALUE)
   void killedBrokerAppearsAsProblemAndRecovers() throws Exception {
-    open("/").expect("The cluster is healthy", "3 of 3");
+    open("/").expect("3 of 3", "all in sync");
 
     cluster.kill(3);
     browser.expect("2 of 3", "Broker 3 is down", "under-replicated", "What to do.");

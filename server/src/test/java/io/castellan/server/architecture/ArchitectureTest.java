@@ -119,6 +119,8 @@ class ArchitectureTest {
         forbid("the protocol modules are independent", "zk.protocol", "kafka.protocol"),
         forbid("the protocol modules are independent", "kafka.protocol", "zk.protocol"),
         forbid("the ZooKeeper server is independent of the broker", "server.zk", "server.kafka"),
+        forbid("the console is only a client", "server.console", "server.kafka"),
+        forbid("the console is only a client", "server.console", "server.zk"),
         forbid("the broker works with any ZooKeeper server", "server.kafka", "server.zk"),
         new Rule(
             "the packages that both servers share depend on neither",
@@ -129,6 +131,7 @@ class ArchitectureTest {
                         "server.config",
                         "server.derived",
                         "server.http",
+                        "server.kafkaclient",
                         "server.lane",
                         "server.lifecycle",
                         "server.logging",

@@ -33,7 +33,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
       @Nullable Integer pageSize) {}
 
   /** One quota of one entity. Each broker enforces it separately. */
-  public record ClientQuota(QuotaEntity entity, String key, double value) {
+  public record ClientQuota(QuotaTarget entity, String key, double value) {
     /** Returns the value without an exponent or trailing zeros. */
     public String plainValue() {
       return Double.isFinite(value)
@@ -66,11 +66,11 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
       double value) {
     ClientQuota quota() {
       return new ClientQuota(
-          new QuotaEntity(user, defaultUser, clientId, defaultClientId, ip, defaultIp), key, value);
+          new QuotaTarget(user, defaultUser, clientId, defaultClientId, ip, defaultIp), key, value);
     }
   }
 
-  record QuotaId(QuotaEntity entity, String key) {}
+  record QuotaId(QuotaTarget entity, String key) {}
 
   static ClientQuotas fetch(ConsoleSession session, QuotaSearch input) {
     String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
@@ -92,7 +92,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     Map<String, List<ClientQuota>> byEntity = new TreeMap<>();
     if (response.entries() != null) {
       for (DescribeClientQuotas.Response.EntryData entry : response.entries()) {
-        QuotaEntity entity = QuotaEntity.of(entry.entity());
+        QuotaTarget entity = QuotaTarget.of(entry.entity());
         entry.values().stream()
             .map(value -> new ClientQuota(entity, value.key(), value.value()))
             .sorted(Comparator.comparing(ClientQuota::key))
@@ -128,7 +128,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   }
 
   private static void alter(
-      KafkaClusterClient kafka, QuotaEntity entity, AlterClientQuotas.Request.OpData change) {
+      KafkaClusterClient kafka, QuotaTarget entity, AlterClientQuotas.Request.OpData change) {
     entity.validate();
     AccessNames.checked("key", change.key());
     if (entity.isIp() != change.key().equals(IP_KEY)) {

@@ -42,17 +42,17 @@ public record BrokerList(
       int outOfSyncReplicas,
       int leaders,
       int preferredLeaders,
-      @Description("Empty without Describe on the cluster") List<LogDirectory> logDirs) {
+      @Description("Empty without Describe on the cluster") List<BrokerLogDirectory> logDirs) {
 
     /** Returns the size of all replicas, or null if it is unknown. */
     public @Nullable Long sizeBytes() {
-      return logDirs.stream().map(LogDirectory::sizeBytes).reduce(Long::sum).orElse(null);
+      return logDirs.stream().map(BrokerLogDirectory::sizeBytes).reduce(Long::sum).orElse(null);
     }
 
     /** Returns how full the fullest volume is, or null if the broker does not report it. */
     public @Nullable Integer highestUsedPercent() {
       return logDirs.stream()
-          .map(LogDirectory::usedPercent)
+          .map(BrokerLogDirectory::usedPercent)
           .filter(Objects::nonNull)
           .max(Integer::compare)
           .orElse(null);
@@ -104,8 +104,8 @@ public record BrokerList(
               leaders.getOrDefault(id, 0),
               preferred.getOrDefault(id, 0),
               usage.byBroker().getOrDefault(id, List.of()).stream()
-                  .map(LogDirectory::of)
-                  .sorted(Comparator.comparing(LogDirectory::path))
+                  .map(BrokerLogDirectory::of)
+                  .sorted(Comparator.comparing(BrokerLogDirectory::path))
                   .toList()));
     }
     return summaries;

@@ -10,10 +10,10 @@ import io.castellan.server.auth.oauth.UnsecuredOAuthBearerMechanism;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.TlsSettings;
-import io.castellan.server.kafka.interbroker.ClientConfigLoginFactory;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
-import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.BrokerClientTlsSaslInitializer;
+import io.castellan.server.kafkaclient.ClientConfigLoginFactory;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the console's clients of one Kafka cluster, each with its own identity. Thread-safe. */
 public final class KafkaClientFactory {
-  private static final InterBrokerClientConfig CLIENT_CONFIG =
-      new InterBrokerClientConfig("castellan-console", 3_000, 15_000, 32 << 20);
+  private static final BrokerClientConfig CLIENT_CONFIG =
+      new BrokerClientConfig("castellan-console", 3_000, 15_000, 32 << 20);
 
   private final Codecs codecs = Codecs.interpreted();
   private final NettyTransport transport;
@@ -70,14 +70,14 @@ public final class KafkaClientFactory {
   private KafkaClusterClient create(@Nullable TlsSettings tls, @Nullable SaslClientLogin login) {
     TlsContext context = tls == null ? null : TlsContext.open(tls);
     return create(
-        transport.withSecurity(new InterBrokerTlsSaslInitializer(context, login, 0, codecs)));
+        transport.withSecurity(new BrokerClientTlsSaslInitializer(context, login, 0, codecs)));
   }
 
   private KafkaClusterClient create(NettyTransport secured) {
     return new KafkaClusterClient(
         bootstrapServers,
         address ->
-            new InterBrokerClient(
+            new BrokerClient(
                 secured.eventLoops().next(),
                 secured,
                 codecs,

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafkaclient.BrokerClient;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   private static final int METADATA_MIN_VERSION = 4;
 
   private final Supplier<List<HostPort>> bootstrapServers;
-  private final Function<HostPort, InterBrokerClient> newClient;
+  private final Function<HostPort, BrokerClient> newClient;
   private final Map<ConnectionKey, NegotiatingBrokerConnection> connections =
       new ConcurrentHashMap<>();
   private volatile Map<Integer, HostPort> brokers = Map.of();
@@ -50,7 +50,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   private record ConnectionKey(HostPort address, boolean forFetch) {}
 
   KafkaClusterClient(
-      Supplier<List<HostPort>> bootstrapServers, Function<HostPort, InterBrokerClient> newClient) {
+      Supplier<List<HostPort>> bootstrapServers, Function<HostPort, BrokerClient> newClient) {
     this.bootstrapServers = bootstrapServers;
     this.newClient = newClient;
   }

@@ -3,8 +3,8 @@ package io.castellan.server.console.client;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.metrics.CastellanVersion;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -20,12 +20,12 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
   /** The first ApiVersions version in which a client states its software (KIP-511). */
   static final int API_VERSIONS_WITH_SOFTWARE = 3;
 
-  private final InterBrokerClient client;
+  private final BrokerClient client;
 
   /** Null after a disconnect, because the broker may restart with a different release. */
   private volatile ApiVersions.@Nullable Response supported;
 
-  NegotiatingBrokerConnection(InterBrokerClient client) {
+  NegotiatingBrokerConnection(BrokerClient client) {
     this.client = client;
     client.setDisconnectListener(() -> supported = null);
   }
@@ -112,7 +112,7 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
         version,
         request,
         responseType,
-        new InterBrokerCallback<R>() {
+        new BrokerResponseCallback<R>() {
           @Override
           public void onResponse(R response) {
             try {

@@ -34,7 +34,7 @@ public record ClusterSnapshot(
       List<BrokerHealth> brokers,
       Map<String, Integer> minIsr,
       List<HangingTransaction> hangingTransactions,
-      @Nullable List<GroupLag> lags) {
+      @Nullable List<SampledGroupLag> lags) {
 
     /** Returns the address of a broker that responds, or a placeholder, for a shell command. */
     public String bootstrapServer() {

@@ -45,7 +45,7 @@ final class GroupLagLookup {
    *
    * @param metadata the topics that the user may describe
    */
-  @Nullable List<GroupLag> fetch(
+  @Nullable List<SampledGroupLag> fetch(
       KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedCheck> skipped) {
     ClusterSample sample = history.latestSample();
     String unavailable = history.reasonUnavailable();
@@ -75,7 +75,7 @@ final class GroupLagLookup {
     return lags(sample, groups, metadata);
   }
 
-  private List<GroupLag> lags(
+  private List<SampledGroupLag> lags(
       ClusterSample sample, Set<String> groups, Metadata.Response metadata) {
     Set<String> topics =
         metadata.topics().stream().map(t -> String.valueOf(t.name())).collect(Collectors.toSet());
@@ -86,7 +86,7 @@ final class GroupLagLookup {
         growth.merge(growing.group(), growing.toLag() - growing.fromLag(), Long::sum);
       }
     }
-    List<GroupLag> lags = new ArrayList<>();
+    List<SampledGroupLag> lags = new ArrayList<>();
     for (String group : new TreeSet<>(groups)) {
       long lag =
           sample.lags().getOrDefault(group, Map.of()).entrySet().stream()
@@ -94,7 +94,7 @@ final class GroupLagLookup {
               .mapToLong(Map.Entry::getValue)
               .sum();
       lags.add(
-          new GroupLag(
+          new SampledGroupLag(
               group,
               lag,
               growth.getOrDefault(group, 0L),

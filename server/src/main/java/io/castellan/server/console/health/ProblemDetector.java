@@ -123,7 +123,7 @@ public final class ProblemDetector {
     checkTransactions(kafka);
     if (kafka.lags() != null) {
       kafka.lags().stream()
-          .sorted(Comparator.comparingLong(GroupLag::lag).reversed())
+          .sorted(Comparator.comparingLong(SampledGroupLag::lag).reversed())
           .forEach(this::checkLag);
     }
   }
@@ -289,7 +289,7 @@ public final class ProblemDetector {
                 .toList());
   }
 
-  private void checkLag(GroupLag lag) {
+  private void checkLag(SampledGroupLag lag) {
     String remedy =
         "Check that the group's consumers are running and are not stuck on one partition. If they"
             + " are too slow, add consumers, up to the number of partitions.";

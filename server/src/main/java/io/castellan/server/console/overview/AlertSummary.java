@@ -4,9 +4,9 @@ import io.castellan.server.config.ConsoleAlertConfig;
 import io.castellan.server.console.alerts.Alert;
 import io.castellan.server.console.alerts.AlertMonitor;
 import io.castellan.server.console.health.ClusterSnapshot;
-import io.castellan.server.console.health.GroupLag;
 import io.castellan.server.console.health.Problem;
 import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.health.SampledGroupLag;
 import io.castellan.server.console.web.Description;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,9 +50,11 @@ public record AlertSummary(
       ClusterSnapshot snapshot,
       List<Problem> problems) {
     Set<String> visibleProblems = problems.stream().map(Problem::id).collect(Collectors.toSet());
-    List<GroupLag> lags = snapshot.kafka() == null ? null : snapshot.kafka().lags();
+    List<SampledGroupLag> lags = snapshot.kafka() == null ? null : snapshot.kafka().lags();
     Set<String> visibleGroups =
-        lags == null ? Set.of() : lags.stream().map(GroupLag::group).collect(Collectors.toSet());
+        lags == null
+            ? Set.of()
+            : lags.stream().map(SampledGroupLag::group).collect(Collectors.toSet());
     List<CurrentAlert> current = new ArrayList<>();
     for (Alert alert : monitor.alerts()) {
       Problem problem = alert.problem();

@@ -5,7 +5,7 @@ import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.health.BrokerHealth;
 import io.castellan.server.console.health.ClusterSnapshot.KafkaState;
-import io.castellan.server.console.health.GroupLag;
+import io.castellan.server.console.health.SampledGroupLag;
 import io.castellan.server.console.history.ClusterHistory.Throughput;
 import io.castellan.server.console.web.Description;
 import java.util.List;
@@ -38,7 +38,7 @@ public record KafkaSummary(
         topics.stream()
             .flatMap(topic -> topic.partitions().stream())
             .collect(Collectors.toMap(PartitionHealth::of, partition -> 1, Integer::sum));
-    List<GroupLag> lags = kafka.lags();
+    List<SampledGroupLag> lags = kafka.lags();
     return new KafkaSummary(
         kafka.metadata().clusterId(),
         kafka.bootstrapServer(),
@@ -50,7 +50,7 @@ public record KafkaSummary(
         partitions.getOrDefault(PartitionHealth.UNDER_REPLICATED, 0),
         partitions.getOrDefault(PartitionHealth.OFFLINE, 0),
         lags == null ? null : lags.size(),
-        lags == null ? null : lags.stream().mapToLong(GroupLag::lag).sum(),
+        lags == null ? null : lags.stream().mapToLong(SampledGroupLag::lag).sum(),
         throughput);
   }
 

@@ -6,7 +6,6 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.coordinator.CoordinatorLeadershipListener;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -24,6 +23,7 @@ import io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnManager;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerChannel;
 import io.castellan.server.kafka.txn.rpc.TxnPartitionVerificationMetrics;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
@@ -82,8 +82,8 @@ final class BrokerCoordinators implements AutoCloseable {
             lifecycle.zkStores(),
             interBroker);
 
-    InterBrokerClientConfig groupClientConfig =
-        new InterBrokerClientConfig(
+    BrokerClientConfig groupClientConfig =
+        new BrokerClientConfig(
             "groups", CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_RESPONSE_BYTES);
     this.groupProtocolCheck =
         new GroupProtocolBrokerVersionCheck(
@@ -104,8 +104,8 @@ final class BrokerCoordinators implements AutoCloseable {
             groups, shares.store(), storage.partitions(), metadataCache::image, interBroker);
 
     int writeTimeoutMs = TransactionCoordinatorService.WRITE_TIMEOUT_MS;
-    InterBrokerClientConfig txnClientConfig =
-        new InterBrokerClientConfig(
+    BrokerClientConfig txnClientConfig =
+        new BrokerClientConfig(
             "transactions", CONNECT_TIMEOUT_MS, 2 * writeTimeoutMs, MAX_RESPONSE_BYTES);
     this.markers = new TxnMarkerAppender(runtime.clock(), writeTimeoutMs, groups::onMarker);
     this.markerClients = interBroker.perBroker(txnClientConfig, TxnMarkerChannel::new);

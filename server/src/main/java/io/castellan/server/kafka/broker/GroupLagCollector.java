@@ -3,8 +3,6 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -13,6 +11,8 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.runtime.PartitionHighWatermarkLookup;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private final ShareStatePersister sharePersister;
   private final Supplier<ClusterImage> cluster;
   private final EventLoop timer;
-  private final PerBrokerClientCache<InterBrokerClient> clients;
+  private final PerBrokerClientCache<BrokerClient> clients;
   private final PartitionHighWatermarkLookup endOffsets;
 
   /**
@@ -73,7 +73,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
     this.timer = interBroker.eventLoops().next();
     this.clients =
         interBroker.perBroker(
-            new InterBrokerClientConfig("group-lag", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES),
+            new BrokerClientConfig("group-lag", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES),
             (client, loop) -> client);
     this.endOffsets = new PartitionHighWatermarkLookup(partitions, cluster, clients);
   }

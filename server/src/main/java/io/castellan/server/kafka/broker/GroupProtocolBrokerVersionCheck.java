@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
+import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.lane.Lane;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -66,7 +66,7 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
   private final Lane lane;
   private final IntSupplier localBrokerId;
   private final Supplier<ClusterImage> cluster;
-  private final PerBrokerClientCache<InterBrokerClient> clients;
+  private final PerBrokerClientCache<BrokerClient> clients;
 
   /**
    * Maps the ID of each other live broker to the broker epoch that it had when it was last sent an
@@ -108,7 +108,7 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
       Lane lane,
       IntSupplier localBrokerId,
       Supplier<ClusterImage> cluster,
-      PerBrokerClientCache<InterBrokerClient> clients) {
+      PerBrokerClientCache<BrokerClient> clients) {
     this.lane = lane;
     this.localBrokerId = localBrokerId;
     this.cluster = cluster;
@@ -199,7 +199,7 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
     if (!isCurrentEpoch(broker)) {
       return;
     }
-    InterBrokerClient client = clients.forBroker(broker);
+    BrokerClient client = clients.forBroker(broker);
     if (client == null) {
       retryProbe(broker);
       return;

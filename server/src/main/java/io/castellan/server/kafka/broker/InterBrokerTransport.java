@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -35,12 +35,12 @@ final class InterBrokerTransport {
 
   /** Returns a pool with one connection per broker, each wrapped by {@code factory}. */
   <T> PerBrokerClientCache<T> perBroker(
-      InterBrokerClientConfig settings, BiFunction<InterBrokerClient, Executor, T> factory) {
+      BrokerClientConfig settings, BiFunction<BrokerClient, Executor, T> factory) {
     return new PerBrokerClientCache<>(transport, codecs, settings, listener, factory);
   }
 
   /** Returns a pool with one connection per broker. */
-  PerBrokerClientCache<InterBrokerClient> perBroker(InterBrokerClientConfig settings) {
+  PerBrokerClientCache<BrokerClient> perBroker(BrokerClientConfig settings) {
     return perBroker(settings, (client, loop) -> client);
   }
 
@@ -48,12 +48,11 @@ final class InterBrokerTransport {
    * Returns a new connection to a broker, or null if the broker is unknown or does not advertise
    * the listener to connect to.
    */
-  @Nullable InterBrokerClient connect(
-      @Nullable BrokerImage broker, EventLoop loop, InterBrokerClientConfig settings) {
+  @Nullable BrokerClient connect(
+      @Nullable BrokerImage broker, EventLoop loop, BrokerClientConfig settings) {
     BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);
     return endpoint == null
         ? null
-        : new InterBrokerClient(
-            loop, transport, codecs, endpoint.host(), endpoint.port(), settings);
+        : new BrokerClient(loop, transport, codecs, endpoint.host(), endpoint.port(), settings);
   }
 }

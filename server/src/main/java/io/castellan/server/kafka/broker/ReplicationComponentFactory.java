@@ -4,7 +4,6 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.config.ReplicationSettings;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -16,6 +15,7 @@ import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.concurrent.CompletableFuture;
@@ -44,8 +44,8 @@ final class ReplicationComponentFactory implements AutoCloseable {
 
     this.stats = lifecycle.replicationStats();
     ReplicationSettings settings = config.replication();
-    InterBrokerClientConfig clientConfig =
-        new InterBrokerClientConfig(
+    BrokerClientConfig clientConfig =
+        new BrokerClientConfig(
             "broker-" + metadataCache.brokerId() + "-fetcher",
             (int) config.settings().getLong("socket.connection.setup.timeout.ms"),
             settings.socketTimeoutMs(),

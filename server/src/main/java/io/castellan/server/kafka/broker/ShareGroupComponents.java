@@ -10,8 +10,6 @@ import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.ZkStores;
@@ -28,6 +26,8 @@ import io.castellan.server.kafka.share.runtime.RemoteShareCoordinatorClient;
 import io.castellan.server.kafka.share.runtime.ShareGroupStateTopicPruner;
 import io.castellan.server.kafka.share.runtime.SharePartitionManager;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ final class ShareGroupComponents implements AutoCloseable {
   private final CoordinatorRuntime<ShareCoordinatorShard> runtime;
   private final CoordinatorRouter<ShareCoordinatorShard> shards;
   private final PerBrokerClientCache<RemoteShareCoordinatorClient> stateClients;
-  private final PerBrokerClientCache<InterBrokerClient> brokerClients;
+  private final PerBrokerClientCache<BrokerClient> brokerClients;
   private final ShareStatePersister store;
   private final SharePartitionManager sharePartitionManager;
   private final PartitionHighWatermarkLookup logEnds;
@@ -85,8 +85,8 @@ final class ShareGroupComponents implements AutoCloseable {
             Objects.requireNonNull(Compression.ofId(state.compressionCodec())));
     this.shards =
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(ShareGroupStateTopic.NAME));
-    InterBrokerClientConfig clientConfig =
-        new InterBrokerClientConfig(
+    BrokerClientConfig clientConfig =
+        new BrokerClientConfig(
             "share-groups", CONNECT_TIMEOUT_MS, 2 * state.writeTimeoutMs(), MAX_RESPONSE_BYTES);
 
     this.stateClients =

@@ -4,11 +4,11 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.controller.channel.ControllerChannelManager;
 import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import java.util.List;
 
 /**
@@ -62,8 +62,8 @@ public record BrokerMembershipConfig(
   }
 
   /** Returns the client config for connections to and from the controller. */
-  public InterBrokerClientConfig clientConfig(int brokerId) {
-    return new InterBrokerClientConfig(
+  public BrokerClientConfig clientConfig(int brokerId) {
+    return new BrokerClientConfig(
         Integer.toString(brokerId),
         config.controller().connectTimeoutMs(),
         config.controller().socketTimeoutMs(),

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.server.kafkaclient.BrokerClient;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
@@ -12,7 +13,7 @@ import java.util.function.IntConsumer;
 public final class ApiVersionNegotiator {
   private static final int UNKNOWN = -1;
 
-  private final InterBrokerClient client;
+  private final BrokerClient client;
   private final ApiKey api;
   private final int maxVersion;
   private int version = UNKNOWN;
@@ -23,7 +24,7 @@ public final class ApiVersionNegotiator {
    * @param client a client whose disconnect listener this object takes over
    * @param maxVersion the highest version that this broker wants to use
    */
-  public ApiVersionNegotiator(InterBrokerClient client, ApiKey api, int maxVersion) {
+  public ApiVersionNegotiator(BrokerClient client, ApiKey api, int maxVersion) {
     this.client = client;
     this.api = api;
     this.maxVersion = maxVersion;

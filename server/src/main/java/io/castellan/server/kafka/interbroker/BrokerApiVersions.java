@@ -2,6 +2,8 @@ package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -17,13 +19,13 @@ public record BrokerApiVersions(Map<ApiKey, Integer> maxVersions) {
 
   /** Sends ApiVersions to a broker. Both callbacks run on the client's event loop. */
   public static void fetch(
-      InterBrokerClient client, Consumer<BrokerApiVersions> onSuccess, Consumer<String> onError) {
+      BrokerClient client, Consumer<BrokerApiVersions> onSuccess, Consumer<String> onError) {
     client.send(
         ApiKey.API_VERSIONS,
         0,
         new ApiVersions.Request("", "", null, -1),
         ApiVersions.Response.class,
-        new InterBrokerCallback<ApiVersions.Response>() {
+        new BrokerResponseCallback<ApiVersions.Response>() {
           @Override
           public void onResponse(ApiVersions.Response response) {
             Map<ApiKey, Integer> maxVersions = new EnumMap<>(ApiKey.class);

@@ -2,6 +2,8 @@ package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;
 import java.util.function.Function;
 
@@ -25,9 +27,9 @@ public final class InterBrokerClientFactory {
   }
 
   /** Returns a new, unconnected client for the endpoint. */
-  public InterBrokerClient newClient(BrokerEndpoint endpoint, InterBrokerClientConfig config) {
+  public BrokerClient newClient(BrokerEndpoint endpoint, BrokerClientConfig config) {
     NettyTransport transport = transports.apply(endpoint.listener());
-    return new InterBrokerClient(
+    return new BrokerClient(
         transport.eventLoops().next(), transport, codecs, endpoint.host(), endpoint.port(), config);
   }
 }

@@ -3,6 +3,8 @@ package io.castellan.server.kafka.interbroker;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;
 import io.netty.channel.EventLoop;
 import java.util.Map;
@@ -21,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class PerBrokerClientCache<T> implements AutoCloseable {
   private final NettyTransport transport;
   private final Codecs codecs;
-  private final InterBrokerClientConfig config;
+  private final BrokerClientConfig config;
   private final String listener;
-  private final BiFunction<InterBrokerClient, Executor, T> factory;
+  private final BiFunction<BrokerClient, Executor, T> factory;
   private final Map<Integer, CacheEntry<T>> entries = new ConcurrentHashMap<>();
 
-  private record CacheEntry<T>(BrokerEndpoint endpoint, InterBrokerClient client, T value) {}
+  private record CacheEntry<T>(BrokerEndpoint endpoint, BrokerClient client, T value) {}
 
   /**
    * Creates an empty cache.
@@ -38,9 +40,9 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
   public PerBrokerClientCache(
       NettyTransport transport,
       Codecs codecs,
-      InterBrokerClientConfig config,
+      BrokerClientConfig config,
       String listener,
-      BiFunction<InterBrokerClient, Executor, T> factory) {
+      BiFunction<BrokerClient, Executor, T> factory) {
     this.transport = transport;
     this.codecs = codecs;
     this.config = config;
@@ -98,8 +100,8 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
 
   private CacheEntry<T> open(BrokerEndpoint endpoint) {
     EventLoop loop = transport.eventLoops().next();
-    InterBrokerClient client =
-        new InterBrokerClient(loop, transport, codecs, endpoint.host(), endpoint.port(), config);
+    BrokerClient client =
+        new BrokerClient(loop, transport, codecs, endpoint.host(), endpoint.port(), config);
     return new CacheEntry<>(endpoint, client, factory.apply(client, loop));
   }
 

@@ -13,12 +13,12 @@ import io.castellan.server.kafka.controller.ActiveControllerApi;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.partition.AlterPartitionResult;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.replication.core.IsrChange;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayList;
@@ -54,7 +54,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   private final RemoteControllerConnection controller;
   private final Lane lane;
   private final Map<TopicPartition, PendingChange> unsent = new LinkedHashMap<>();
-  private @Nullable InterBrokerClient negotiatedClient;
+  private @Nullable BrokerClient negotiatedClient;
   private int version;
   private boolean sendScheduled;
   private boolean requestInFlight;
@@ -153,7 +153,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
       return;
     }
     requestInFlight = true;
-    InterBrokerClient client = controller.client();
+    BrokerClient client = controller.client();
     if (client == null) {
       finishRequest(Map.copyOf(unsent));
     } else if (client != negotiatedClient) {
@@ -167,7 +167,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
    * Sends ApiVersions to the controller to choose the AlterPartition version. The inter-broker
    * protocol version does not determine which versions the controller supports.
    */
-  private void negotiateVersion(InterBrokerClient client) {
+  private void negotiateVersion(BrokerClient client) {
     BrokerApiVersions.fetch(
         client,
         supported ->
@@ -183,7 +183,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
         reason -> lane.execute(() -> finishRequest(Map.copyOf(unsent))));
   }
 
-  private void send(InterBrokerClient client) {
+  private void send(BrokerClient client) {
     Map<TopicPartition, PendingChange> batch = new LinkedHashMap<>(unsent);
     unsent.clear();
     boolean allHaveIds = batch.values().stream().noneMatch(pending -> pending.topicId.isZero());
@@ -193,7 +193,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
         apiVersion,
         buildRequest(batch, apiVersion),
         AlterPartition.Response.class,
-        new InterBrokerCallback<AlterPartition.Response>() {
+        new BrokerResponseCallback<AlterPartition.Response>() {
           @Override
           public void onResponse(AlterPartition.Response response) {
             Map<TopicPartition, AlterPartitionResult> results = parseResults(batch, response);

@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.server.config.ControllerSettings;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.concurrent.CompletableFuture;
@@ -102,7 +102,7 @@ final class ControlledShutdownRequester {
   }
 
   private void sendToRemoteController(int attempt) {
-    InterBrokerClient client = controller.client();
+    BrokerClient client = controller.client();
     if (client == null) {
       retry("no controller is available");
       return;
@@ -112,7 +112,7 @@ final class ControlledShutdownRequester {
         version,
         new ControlledShutdown.Request(controllerClient.brokerId(), controllerClient.brokerEpoch()),
         ControlledShutdown.Response.class,
-        new InterBrokerCallback<ControlledShutdown.Response>() {
+        new BrokerResponseCallback<ControlledShutdown.Response>() {
           @Override
           public void onResponse(ControlledShutdown.Response response) {
             ErrorCode error = ErrorCode.forCode(response.errorCode());

@@ -2,12 +2,12 @@ package io.castellan.server.kafka.membership;
 
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.kafka.controller.channel.BrokerLivenessProbe;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Lane;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 final class RemoteControllerConnection {
   private final Supplier<ClusterImage> image;
   private final InterBrokerClientFactory clientFactory;
-  private final Supplier<InterBrokerClientConfig> clientConfig;
+  private final Supplier<BrokerClientConfig> clientConfig;
   private final ListenerSettings listeners;
   private final Lane lane;
   private final IntConsumer onControllerDown;
   private @Nullable BrokerImage controller;
-  private @Nullable InterBrokerClient client;
+  private @Nullable BrokerClient client;
   private @Nullable BrokerLivenessProbe livenessProbe;
 
   /**
@@ -38,7 +38,7 @@ final class RemoteControllerConnection {
   RemoteControllerConnection(
       Supplier<ClusterImage> image,
       InterBrokerClientFactory clientFactory,
-      Supplier<InterBrokerClientConfig> clientConfig,
+      Supplier<BrokerClientConfig> clientConfig,
       ListenerSettings listeners,
       Lane lane,
       IntConsumer onControllerDown) {
@@ -66,7 +66,7 @@ final class RemoteControllerConnection {
    * Returns a client for the controller, or null if there is none. The client is reused until the
    * controller changes.
    */
-  @Nullable InterBrokerClient client() {
+  @Nullable BrokerClient client() {
     BrokerImage current = controller();
     if (current == null || !current.equals(controller)) {
       close();
@@ -80,7 +80,7 @@ final class RemoteControllerConnection {
     return client;
   }
 
-  private BrokerLivenessProbe startLivenessProbe(InterBrokerClient opened, int broker) {
+  private BrokerLivenessProbe startLivenessProbe(BrokerClient opened, int broker) {
     return new BrokerLivenessProbe(
         opened,
         lane,

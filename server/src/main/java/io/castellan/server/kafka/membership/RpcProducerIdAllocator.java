@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockSource;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.function.Consumer;
@@ -32,7 +32,7 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
   private static final int TIMEOUT_MS = 1000;
 
   private final Supplier<AllocateProducerIds.Request> requestFactory;
-  private final Supplier<@Nullable InterBrokerClient> controller;
+  private final Supplier<@Nullable BrokerClient> controller;
   private final ProducerIdBlockSource zkAllocator;
   private final Lane lane;
 
@@ -47,7 +47,7 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
    */
   RpcProducerIdAllocator(
       Supplier<AllocateProducerIds.Request> requestFactory,
-      Supplier<@Nullable InterBrokerClient> controller,
+      Supplier<@Nullable BrokerClient> controller,
       ProducerIdBlockSource zkAllocator,
       Lane lane) {
     this.requestFactory = requestFactory;
@@ -60,7 +60,7 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
   public void reserve(Consumer<@Nullable ProducerIdBlock> callback) {
     lane.execute(
         () -> {
-          InterBrokerClient client = controller.get();
+          BrokerClient client = controller.get();
           if (client == null) {
             zkAllocator.reserve(callback);
           } else {
@@ -70,13 +70,13 @@ final class RpcProducerIdAllocator implements ProducerIdBlockSource {
   }
 
   /** One pending request to the controller for a block of producer IDs. Owned by the lane. */
-  private final class Allocation implements InterBrokerCallback<AllocateProducerIds.Response> {
-    private final InterBrokerClient client;
+  private final class Allocation implements BrokerResponseCallback<AllocateProducerIds.Response> {
+    private final BrokerClient client;
     private final Consumer<@Nullable ProducerIdBlock> callback;
     private final ScheduledTaskHandle timeout;
     private boolean done;
 
-    Allocation(InterBrokerClient client, Consumer<@Nullable ProducerIdBlock> callback) {
+    Allocation(BrokerClient client, Consumer<@Nullable ProducerIdBlock> callback) {
       this.client = client;
       this.callback = callback;
       this.timeout = lane.schedule(TIMEOUT_MS, () -> fallBackToZooKeeper("request timed out"));

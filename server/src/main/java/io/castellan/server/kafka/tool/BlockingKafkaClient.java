@@ -6,11 +6,11 @@ import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.kafka.interbroker.ClientConfigLoginFactory;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
-import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.BrokerClientTlsSaslInitializer;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.ClientConfigLoginFactory;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -26,13 +26,13 @@ import java.util.concurrent.ExecutionException;
 final class BlockingKafkaClient implements AutoCloseable {
   private static final int TIMEOUT_MS = 10_000;
   private static final int MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
-  private static final InterBrokerClientConfig CLIENT_CONFIG =
-      new InterBrokerClientConfig("castellan", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES);
+  private static final BrokerClientConfig CLIENT_CONFIG =
+      new BrokerClientConfig("castellan", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES);
 
   private final Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
   private final NettyTransport baseTransport = NettyTransport.open("broker", 1);
   private final NettyTransport transport;
-  private final Map<HostPort, InterBrokerClient> clients = new HashMap<>();
+  private final Map<HostPort, BrokerClient> clients = new HashMap<>();
 
   /**
    * Creates the client.
@@ -44,7 +44,7 @@ final class BlockingKafkaClient implements AutoCloseable {
     SaslClientLogin login = ClientConfigLoginFactory.create(security);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     this.transport =
-        baseTransport.withSecurity(new InterBrokerTlsSaslInitializer(tls, login, 0, codecs));
+        baseTransport.withSecurity(new BrokerClientTlsSaslInitializer(tls, login, 0, codecs));
   }
 
   /**
@@ -60,7 +60,7 @@ final class BlockingKafkaClient implements AutoCloseable {
         .computeIfAbsent(
             broker,
             address ->
-                new InterBrokerClient(
+                new BrokerClient(
                     transport.eventLoops().next(),
                     transport,
                     codecs,
@@ -72,7 +72,7 @@ final class BlockingKafkaClient implements AutoCloseable {
             version,
             request,
             responseType,
-            new InterBrokerCallback<R>() {
+            new BrokerResponseCallback<R>() {
               @Override
               public void onResponse(R response) {
                 future.complete(response);
@@ -92,7 +92,7 @@ final class BlockingKafkaClient implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.values().forEach(InterBrokerClient::close);
+    clients.values().forEach(BrokerClient::close);
     baseTransport.close();
   }
 }

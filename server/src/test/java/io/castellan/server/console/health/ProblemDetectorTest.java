@@ -29,7 +29,7 @@ class ProblemDetectorTest {
   private final Map<Integer, List<LogDir>> logDirs = new HashMap<>();
   private final Map<Integer, String> probeFailures = new HashMap<>();
   private final List<HangingTransaction> hanging = new ArrayList<>();
-  private final List<GroupLag> lags = new ArrayList<>();
+  private final List<SampledGroupLag> lags = new ArrayList<>();
   private int controllerId = 1;
   private @Nullable EnsembleHealth ensemble;
 
@@ -37,8 +37,8 @@ class ProblemDetectorTest {
   void healthyClusterHasNoProblems() {
     addTopic("orders", 1, ALL, ALL);
     logDirs.put(1, List.of(new LogDir("/a", true, 100L, 16L), new LogDir("/b", true, null, null)));
-    lags.add(new GroupLag("at-threshold", 100, 0, 300_000, 100L));
-    lags.add(new GroupLag("no-threshold", 1_000_000, 0, 300_000, null));
+    lags.add(new SampledGroupLag("at-threshold", 100, 0, 300_000, 100L));
+    lags.add(new SampledGroupLag("no-threshold", 1_000_000, 0, 300_000, null));
     ensemble = zooKeeper(true, Role.LEADER, Role.FOLLOWER, Role.OBSERVER);
 
     assertEquals(List.of(), findings());
@@ -149,8 +149,8 @@ class ProblemDetectorTest {
 
   @Test
   void laggingGroupsAreListedLargestFirstWithEncodedLinks() {
-    lags.add(new GroupLag("a/b", 101, 0, 300_000, 100L));
-    lags.add(new GroupLag("slow", 5_000, 1_200, 300_000, 100L));
+    lags.add(new SampledGroupLag("a/b", 101, 0, 300_000, 100L));
+    lags.add(new SampledGroupLag("slow", 5_000, 1_200, 300_000, 100L));
 
     assertEquals(
         List.of("WARNING high_lag:slow", "WARNING high_lag:a/b", "WARNING growing_lag:slow"),

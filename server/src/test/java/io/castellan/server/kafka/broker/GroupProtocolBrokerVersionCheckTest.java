@@ -9,7 +9,6 @@ import ch.qos.logback.core.read.ListAppender;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -17,6 +16,7 @@ import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
@@ -62,7 +62,7 @@ class GroupProtocolBrokerVersionCheckTest {
             new PerBrokerClientCache<>(
                 transport,
                 Codecs.interpreted(),
-                new InterBrokerClientConfig("test", 2_000, 2_000, 1 << 20),
+                new BrokerClientConfig("test", 2_000, 2_000, 1 << 20),
                 "PLAINTEXT",
                 (link, loop) -> link));
     lane.start();

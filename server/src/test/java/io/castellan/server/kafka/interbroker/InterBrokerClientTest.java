@@ -9,6 +9,10 @@ import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.PasswordSaslClientLogin;
 import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.BrokerClientTlsSaslInitializer;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.net.NettyTransport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -31,7 +35,7 @@ class InterBrokerClientTest {
 
   private final NettyTransport transport = NettyTransport.open("link-test", 1);
   private ServerSocket peer;
-  private InterBrokerClient client;
+  private BrokerClient client;
 
   @BeforeEach
   void start() throws IOException {
@@ -84,7 +88,7 @@ class InterBrokerClientTest {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new InterBrokerTlsSaslInitializer(
+            new BrokerClientTlsSaslInitializer(
                 null,
                 new PasswordSaslClientLogin("PLAIN", "kafka", "", "broker", "secret"),
                 1,
@@ -132,7 +136,7 @@ class InterBrokerClientTest {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new InterBrokerTlsSaslInitializer(null, blockingLogin, 0, Codecs.interpreted()));
+            new BrokerClientTlsSaslInitializer(null, blockingLogin, 0, Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
     CompletableFuture<Short> response = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
@@ -212,15 +216,14 @@ class InterBrokerClientTest {
             .contains("127.0.0.1:" + closedPort + ": cannot be reached"));
   }
 
-  private static InterBrokerClient newClient(
-      NettyTransport clientTransport, int port, int timeoutMs) {
-    return new InterBrokerClient(
+  private static BrokerClient newClient(NettyTransport clientTransport, int port, int timeoutMs) {
+    return new BrokerClient(
         clientTransport.eventLoops().next(),
         clientTransport,
         Codecs.interpreted(),
         "127.0.0.1",
         port,
-        new InterBrokerClientConfig("test", 2_000, timeoutMs, 1 << 20));
+        new BrokerClientConfig("test", 2_000, timeoutMs, 1 << 20));
   }
 
   private CompletableFuture<Short> sendStopReplica(int controllerEpoch) {
@@ -231,7 +234,7 @@ class InterBrokerClientTest {
         new StopReplica.Request(
             1, false, controllerEpoch, -1, false, List.of(), List.of(), List.of()),
         StopReplica.Response.class,
-        new InterBrokerCallback<>() {
+        new BrokerResponseCallback<>() {
           @Override
           public void onResponse(StopReplica.Response response) {
             outcome.complete(response.errorCode());

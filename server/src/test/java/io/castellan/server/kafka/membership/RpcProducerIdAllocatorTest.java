@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
@@ -33,20 +33,20 @@ class RpcProducerIdAllocatorTest {
   private final Lane lane =
       new Lane("controller", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
   private ServerSocket controller;
-  private InterBrokerClient client;
+  private BrokerClient client;
 
   @BeforeEach
   void start() throws IOException {
     lane.start();
     controller = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     client =
-        new InterBrokerClient(
+        new BrokerClient(
             transport.eventLoops().next(),
             transport,
             Codecs.interpreted(),
             "127.0.0.1",
             controller.getLocalPort(),
-            new InterBrokerClientConfig("test", 2_000, 60_000, 1 << 20));
+            new BrokerClientConfig("test", 2_000, 60_000, 1 << 20));
   }
 
   @AfterEach
@@ -84,7 +84,7 @@ class RpcProducerIdAllocatorTest {
   }
 
   private CompletableFuture<@Nullable ProducerIdBlock> reserve(
-      @Nullable InterBrokerClient controllerClient) {
+      @Nullable BrokerClient controllerClient) {
     CompletableFuture<@Nullable ProducerIdBlock> block = new CompletableFuture<>();
     new RpcProducerIdAllocator(
             () -> new AllocateProducerIds.Request(3, 5),

@@ -11,7 +11,6 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
@@ -20,6 +19,7 @@ import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
@@ -159,7 +159,7 @@ class FollowerPartitionTest {
                     1 << 20,
                     1,
                     ReplicaFetcherApiVersions.of(InterBrokerVersion.of("3.9")),
-                    new InterBrokerClientConfig("test", 2_000, 60_000, 1 << 20),
+                    new BrokerClientConfig("test", 2_000, 60_000, 1 << 20),
                     ReplicationThrottle.NONE),
                 transport.eventLoops(),
                 (leader, loop) -> {

@@ -9,9 +9,9 @@ import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 import java.util.HashMap;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class BrokerChannel {
   private final Lane lane;
   private final ControllerToBrokerQueue queue;
   private BrokerImage broker;
-  private InterBrokerClient client;
+  private BrokerClient client;
   private BrokerLivenessProbe livenessProbe;
 
   /**
@@ -56,7 +56,7 @@ final class BrokerChannel {
   BrokerChannel(
       BrokerImage broker,
       ControllerToBrokerQueue queue,
-      InterBrokerClient client,
+      BrokerClient client,
       ControllerToBrokerRequestBuilder requestBuilder,
       Supplier<Map<Integer, BrokerImage>> liveBrokers,
       ControllerChannelManager.ResponseListener listener,
@@ -98,7 +98,7 @@ final class BrokerChannel {
   }
 
   /** Switches to the broker's new endpoint. A request in flight is resent there. */
-  void onEndpointChanged(BrokerImage updatedBroker, InterBrokerClient newClient) {
+  void onEndpointChanged(BrokerImage updatedBroker, BrokerClient newClient) {
     boolean wasDown = livenessProbe.isDown();
     livenessProbe.stop();
     client.close();
@@ -214,7 +214,7 @@ final class BrokerChannel {
         version,
         request,
         responseType,
-        new InterBrokerCallback<R>() {
+        new BrokerResponseCallback<R>() {
           @Override
           public void onResponse(R response) {
             Runnable completion = responseReader.apply(response);

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.controller.channel;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 
 /**
@@ -36,7 +36,7 @@ public final class BrokerLivenessProbe {
     void onRecovered();
   }
 
-  private final InterBrokerClient client;
+  private final BrokerClient client;
   private final Lane lane;
   private final LivenessListener listener;
 
@@ -59,7 +59,7 @@ public final class BrokerLivenessProbe {
    *     cannot make a healthy broker look dead
    */
   public BrokerLivenessProbe(
-      InterBrokerClient client, Lane lane, long startupGraceMs, LivenessListener listener) {
+      BrokerClient client, Lane lane, long startupGraceMs, LivenessListener listener) {
     this.graceDeadlineMs =
         startupGraceMs == Long.MAX_VALUE
             ? startupGraceMs
@@ -91,7 +91,7 @@ public final class BrokerLivenessProbe {
         0,
         new ApiVersions.Request("", "", null, -1),
         ApiVersions.Response.class,
-        new InterBrokerCallback<ApiVersions.Response>() {
+        new BrokerResponseCallback<ApiVersions.Response>() {
           @Override
           public void onResponse(ApiVersions.Response response) {
             lane.execute(BrokerLivenessProbe.this::onAlive);

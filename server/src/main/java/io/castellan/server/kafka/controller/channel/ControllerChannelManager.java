@@ -8,10 +8,10 @@ import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueues;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Lane;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +70,7 @@ public final class ControllerChannelManager {
       ControllerRpcVersions versions,
       String interBrokerListener,
       String controlListener,
-      InterBrokerClientConfig clientConfig) {
+      BrokerClientConfig clientConfig) {
 
     @Nullable BrokerEndpoint endpoint(BrokerImage broker) {
       return broker.endpoint(controlListener, interBrokerListener);

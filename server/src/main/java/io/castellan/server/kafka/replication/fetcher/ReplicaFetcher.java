@@ -8,11 +8,11 @@ import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.partition.ReplicaFetcherAction;
 import io.castellan.server.kafka.partition.ReplicaFetcherPartitionProxy;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ final class ReplicaFetcher {
   private final int leader;
   private final EventLoop loop;
   private final ReplicaFetcherConfig config;
-  private final Supplier<@Nullable InterBrokerClient> clientFactory;
+  private final Supplier<@Nullable BrokerClient> clientFactory;
   private final ReplicaFetcherRequestBuilder requests;
   private final ReplicaFetcherResponseHandler responseHandler =
       new ReplicaFetcherResponseHandler(this);
@@ -65,7 +65,7 @@ final class ReplicaFetcher {
   /** Whether the replication throttle excluded partitions from the last fetch. */
   private boolean throttled;
 
-  private @Nullable InterBrokerClient client;
+  private @Nullable BrokerClient client;
 
   /**
    * The request versions negotiated on the current connection; null until the ApiVersions response
@@ -95,7 +95,7 @@ final class ReplicaFetcher {
       EventLoop loop,
       ReplicaFetcherConfig config,
       Supplier<Long> brokerEpoch,
-      Supplier<@Nullable InterBrokerClient> clientFactory) {
+      Supplier<@Nullable BrokerClient> clientFactory) {
     this.leader = leader;
     this.loop = loop;
     this.config = config;
@@ -380,7 +380,7 @@ final class ReplicaFetcher {
    * Sends ApiVersions so that a leader on an older release gets request versions that it supports.
    */
   private void negotiateVersions() {
-    InterBrokerClient connection = getOrCreateClient();
+    BrokerClient connection = getOrCreateClient();
     if (connection == null) {
       return;
     }
@@ -442,7 +442,7 @@ final class ReplicaFetcher {
     }
   }
 
-  private @Nullable InterBrokerClient getOrCreateClient() {
+  private @Nullable BrokerClient getOrCreateClient() {
     if (client == null) {
       client = clientFactory.get();
     }
@@ -454,7 +454,7 @@ final class ReplicaFetcher {
 
   private <Q extends Record, R extends Record> void send(
       ApiKey api, int version, Q request, Class<R> responseType, Consumer<R> consumer) {
-    InterBrokerClient connection = getOrCreateClient();
+    BrokerClient connection = getOrCreateClient();
     if (connection == null) {
       return;
     }
@@ -464,7 +464,7 @@ final class ReplicaFetcher {
         version,
         request,
         responseType,
-        new InterBrokerCallback<R>() {
+        new BrokerResponseCallback<R>() {
           @Override
           public void onResponse(R response) {
             requestInFlight = false;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.replication.fetcher;
 
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 
 /**
  * The config of the replica fetchers.
@@ -27,5 +27,5 @@ public record ReplicaFetcherConfig(
     int maxResponseBytes,
     int backoffMs,
     ReplicaFetcherApiVersions versions,
-    InterBrokerClientConfig clientConfig,
+    BrokerClientConfig clientConfig,
     ReplicationThrottle throttle) {}

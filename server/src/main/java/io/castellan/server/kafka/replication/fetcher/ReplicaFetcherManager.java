@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.replication.fetcher;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.ReplicaFetcherPartitionProxy;
 import io.castellan.server.kafka.partition.ReplicaFetcherService;
+import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
@@ -30,7 +30,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
      * @param loop the event loop that will own the client
      * @return the client, or null if the broker's address is unknown
      */
-    @Nullable InterBrokerClient createClient(int brokerId, EventLoop loop);
+    @Nullable BrokerClient createClient(int brokerId, EventLoop loop);
   }
 
   private record Key(int leader, int index) {}

@@ -22,10 +22,10 @@ import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.OAuthLoginSettings;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.interbroker.InterBrokerLoginFactory;
-import io.castellan.server.kafka.interbroker.InterBrokerTlsSaslInitializer;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.network.ListenerSaslConfig;
+import io.castellan.server.kafkaclient.BrokerClientTlsSaslInitializer;
+import io.castellan.server.kafkaclient.KafkaSaslLoginFactory;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
@@ -101,13 +101,13 @@ public final class ListenerSecurityFactory {
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     ListenerSecurity.Sasl sasl = security.sasl();
     if (sasl == null) {
-      return new InterBrokerTlsSaslInitializer(tls, null, 0, codecs);
+      return new BrokerClientTlsSaslInitializer(tls, null, 0, codecs);
     }
     SaslClientLogin login = login(config, listener, sasl);
     if (login != null && logInNow) {
       login.logIn();
     }
-    return new InterBrokerTlsSaslInitializer(
+    return new BrokerClientTlsSaslInitializer(
         tls, login, sasl.maxSessionMs().getOrDefault(sasl.ofBrokers(), 0L), codecs);
   }
 
@@ -125,7 +125,7 @@ public final class ListenerSecurityFactory {
       return oauthBearerLogin(config, listener, sasl);
     }
     SaslClientLogin login =
-        InterBrokerLoginFactory.create(
+        KafkaSaslLoginFactory.create(
             mechanism, loadJaasSection(listener, mechanism, sasl), sasl.kerberosService());
     if (login == null) {
       log.warn(

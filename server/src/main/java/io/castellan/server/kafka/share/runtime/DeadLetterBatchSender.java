@@ -5,8 +5,6 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -15,6 +13,8 @@ import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.Consumer;
@@ -30,7 +30,7 @@ public final class DeadLetterBatchSender {
 
   private final Supplier<ClusterImage> cluster;
   private final HostedPartitionRegistry partitions;
-  private final PerBrokerClientCache<InterBrokerClient> clients;
+  private final PerBrokerClientCache<BrokerClient> clients;
 
   /**
    * Creates the sender.
@@ -41,7 +41,7 @@ public final class DeadLetterBatchSender {
   public DeadLetterBatchSender(
       Supplier<ClusterImage> cluster,
       HostedPartitionRegistry partitions,
-      PerBrokerClientCache<InterBrokerClient> clients) {
+      PerBrokerClientCache<BrokerClient> clients) {
     this.cluster = cluster;
     this.partitions = partitions;
     this.clients = clients;
@@ -69,7 +69,7 @@ public final class DeadLetterBatchSender {
       return;
     }
     PartitionImage partition = topic.partition(partitionIndex);
-    InterBrokerClient leader =
+    BrokerClient leader =
         partition == null ? null : clients.forBroker(cluster.get().broker(partition.leader()));
     if (leader == null) {
       batch.release();
@@ -91,7 +91,7 @@ public final class DeadLetterBatchSender {
                         new Produce.Request.PartitionProduceData(
                             partitionIndex, RecordsPayload.of(batch)))))),
         Produce.Response.class,
-        new InterBrokerCallback<Produce.Response>() {
+        new BrokerResponseCallback<Produce.Response>() {
           @Override
           public void onResponse(Produce.Response response) {
             callback.accept(

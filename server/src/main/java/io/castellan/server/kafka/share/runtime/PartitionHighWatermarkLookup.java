@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -35,7 +35,7 @@ public final class PartitionHighWatermarkLookup {
 
   private final HostedPartitionRegistry partitions;
   private final Supplier<ClusterImage> cluster;
-  private final PerBrokerClientCache<InterBrokerClient> clients;
+  private final PerBrokerClientCache<BrokerClient> clients;
 
   /**
    * Creates a lookup.
@@ -47,7 +47,7 @@ public final class PartitionHighWatermarkLookup {
   public PartitionHighWatermarkLookup(
       HostedPartitionRegistry partitions,
       Supplier<ClusterImage> cluster,
-      PerBrokerClientCache<InterBrokerClient> clients) {
+      PerBrokerClientCache<BrokerClient> clients) {
     this.partitions = partitions;
     this.cluster = cluster;
     this.clients = clients;
@@ -72,7 +72,7 @@ public final class PartitionHighWatermarkLookup {
   public void find(
       Collection<TopicPartition> requested, Consumer<Map<TopicPartition, Long>> callback) {
     Map<TopicPartition, Long> highWatermarks = new ConcurrentHashMap<>();
-    Map<InterBrokerClient, Map<String, List<ListOffsets.Request.Partition>>> remoteByLeader =
+    Map<BrokerClient, Map<String, List<ListOffsets.Request.Partition>>> remoteByLeader =
         new HashMap<>();
     ClusterImage image = cluster.get();
     for (TopicPartition partition : requested) {
@@ -82,7 +82,7 @@ public final class PartitionHighWatermarkLookup {
         continue;
       }
       PartitionImage partitionImage = image.partition(partition.topic(), partition.partition());
-      InterBrokerClient leader =
+      BrokerClient leader =
           partitionImage == null ? null : clients.forBroker(image.broker(partitionImage.leader()));
       if (leader != null) {
         remoteByLeader
@@ -107,7 +107,7 @@ public final class PartitionHighWatermarkLookup {
   }
 
   private static void sendListOffsets(
-      InterBrokerClient leader,
+      BrokerClient leader,
       Map<String, List<ListOffsets.Request.Partition>> topics,
       Map<TopicPartition, Long> highWatermarks,
       Runnable onComplete) {
@@ -120,7 +120,7 @@ public final class PartitionHighWatermarkLookup {
         VERSION,
         new ListOffsets.Request(-1, (byte) 0, requestTopics, 0),
         ListOffsets.Response.class,
-        new InterBrokerCallback<ListOffsets.Response>() {
+        new BrokerResponseCallback<ListOffsets.Response>() {
           @Override
           public void onResponse(ListOffsets.Response response) {
             for (ListOffsets.Response.TopicResponse topic : response.topics()) {

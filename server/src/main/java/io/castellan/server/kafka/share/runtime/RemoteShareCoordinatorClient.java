@@ -7,14 +7,14 @@ import io.castellan.kafka.protocol.message.InitializeShareGroupState;
 import io.castellan.kafka.protocol.message.ReadShareGroupState;
 import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.RecordState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.partition.SharePartitionStateBatch;
 import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
 public final class RemoteShareCoordinatorClient {
   private static final Logger log = LoggerFactory.getLogger(RemoteShareCoordinatorClient.class);
 
-  private final InterBrokerClient client;
+  private final BrokerClient client;
 
   /** Creates a client that uses the given connection. */
-  public RemoteShareCoordinatorClient(InterBrokerClient client) {
+  public RemoteShareCoordinatorClient(BrokerClient client) {
     this.client = client;
   }
 
@@ -50,7 +50,7 @@ public final class RemoteShareCoordinatorClient {
         api.maxVersion(),
         request,
         type,
-        new InterBrokerCallback<R>() {
+        new BrokerResponseCallback<R>() {
           @Override
           public void onResponse(R response) {
             P partition = partitionOf.apply(response);

@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafkaclient.BrokerClient;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -44,7 +44,7 @@ public final class AddPartitionsToTxnChannel {
    *
    * @param loop the event loop that owns {@code client}
    */
-  public AddPartitionsToTxnChannel(InterBrokerClient client, Executor loop) {
+  public AddPartitionsToTxnChannel(BrokerClient client, Executor loop) {
     this.channel = new InterBrokerRequestBatcher<>(client, loop, new AddPartitionsProtocol());
   }
 

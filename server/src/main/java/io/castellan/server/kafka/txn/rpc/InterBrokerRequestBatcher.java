@@ -2,8 +2,8 @@ package io.castellan.server.kafka.txn.rpc;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.kafka.interbroker.ApiVersionNegotiator;
-import io.castellan.server.kafka.interbroker.InterBrokerCallback;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -73,7 +73,7 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
     }
   }
 
-  private final InterBrokerClient client;
+  private final BrokerClient client;
   private final Executor loop;
   private final Protocol<K, E, R> protocol;
   private final ApiVersionNegotiator apiVersion;
@@ -85,7 +85,7 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
    *
    * @param loop the event loop that owns {@code client}
    */
-  InterBrokerRequestBatcher(InterBrokerClient client, Executor loop, Protocol<K, E, R> protocol) {
+  InterBrokerRequestBatcher(BrokerClient client, Executor loop, Protocol<K, E, R> protocol) {
     this.client = client;
     this.loop = loop;
     this.protocol = protocol;
@@ -139,7 +139,7 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
         version,
         protocol.buildRequest(inFlight.values()),
         protocol.responseType(),
-        new InterBrokerCallback<R>() {
+        new BrokerResponseCallback<R>() {
           @Override
           public void onResponse(R response) {
             protocol.handleResponse(response, inFlight);

@@ -9,9 +9,9 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnM
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerResult;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerTopicResult;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
 import io.castellan.server.kafka.txn.core.TxnMarkerOutcome;
 import io.castellan.server.kafka.txn.core.TxnMarkers;
+import io.castellan.server.kafkaclient.BrokerClient;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -44,7 +44,7 @@ public final class TxnMarkerChannel {
    *
    * @param loop the event loop that owns {@code client}
    */
-  public TxnMarkerChannel(InterBrokerClient client, Executor loop) {
+  public TxnMarkerChannel(BrokerClient client, Executor loop) {
     this.channel = new InterBrokerRequestBatcher<>(client, loop, new MarkerProtocol());
   }
 

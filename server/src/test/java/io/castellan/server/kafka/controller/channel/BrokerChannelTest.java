@@ -11,9 +11,9 @@ import io.castellan.server.kafka.controller.core.ControllerEventEffects;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
@@ -57,8 +57,8 @@ class BrokerChannelTest {
     try (NettyTransport transport = NettyTransport.open("peer-test", 1);
         ServerSocket newEndpoint =
             new ServerSocket(FreePorts.free(), 5, InetAddress.getLoopbackAddress())) {
-      InterBrokerClient unreachable = newClient(transport, FreePorts.free());
-      InterBrokerClient moved = newClient(transport, newEndpoint.getLocalPort());
+      BrokerClient unreachable = newClient(transport, FreePorts.free());
+      BrokerClient moved = newClient(transport, newEndpoint.getLocalPort());
       ControllerToBrokerRequestBuilder requestBuilder =
           new ControllerToBrokerRequestBuilder(
               1, 1, ControllerRpcVersions.of(InterBrokerVersion.of("3.9")), "PLAINTEXT");
@@ -84,13 +84,13 @@ class BrokerChannelTest {
     }
   }
 
-  private static InterBrokerClient newClient(NettyTransport transport, int port) {
-    return new InterBrokerClient(
+  private static BrokerClient newClient(NettyTransport transport, int port) {
+    return new BrokerClient(
         transport.eventLoops().next(),
         transport,
         Codecs.interpreted(),
         "127.0.0.1",
         port,
-        new InterBrokerClientConfig("test", 2_000, 60_000, 1 << 20));
+        new BrokerClientConfig("test", 2_000, 60_000, 1 << 20));
   }
 }

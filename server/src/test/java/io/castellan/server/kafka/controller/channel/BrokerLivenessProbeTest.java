@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.FreePorts;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
@@ -30,7 +30,7 @@ class BrokerLivenessProbeTest {
       new Lane("pulse", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   private ServerSocket broker;
-  private InterBrokerClient client;
+  private BrokerClient client;
   private Socket connection;
 
   @BeforeEach
@@ -44,14 +44,14 @@ class BrokerLivenessProbeTest {
     respondToApiVersions(connection);
   }
 
-  private InterBrokerClient newClient(int port) {
-    return new InterBrokerClient(
+  private BrokerClient newClient(int port) {
+    return new BrokerClient(
         transport.eventLoops().next(),
         transport,
         Codecs.interpreted(),
         "127.0.0.1",
         port,
-        new InterBrokerClientConfig("test", 2_000, 60_000, 1 << 20));
+        new BrokerClientConfig("test", 2_000, 60_000, 1 << 20));
   }
 
   private final class RecordingListener implements BrokerLivenessProbe.LivenessListener {
@@ -99,7 +99,7 @@ class BrokerLivenessProbeTest {
   @Test
   void doesNotReportBrokerDownDuringStartupGracePeriod() throws Exception {
     long startNanos = System.nanoTime();
-    InterBrokerClient unreachable = newClient(FreePorts.free());
+    BrokerClient unreachable = newClient(FreePorts.free());
     lane.execute(() -> new BrokerLivenessProbe(unreachable, lane, 700, new RecordingListener()));
     assertEquals("gone", events.poll(60, TimeUnit.SECONDS));
     assertTrue(

@@ -11,11 +11,11 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnM
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerTopicResult;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.InterBrokerClient;
-import io.castellan.server.kafka.interbroker.InterBrokerClientConfig;
 import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnMarkerOutcome;
 import io.castellan.server.kafka.txn.core.TxnMarkers;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -48,20 +48,20 @@ class TxnInterBrokerChannelsTest {
   private final NettyTransport transport = NettyTransport.open("txn-channels-test", 1);
   private final EventLoop loop = transport.eventLoops().next();
   private ServerSocket broker;
-  private InterBrokerClient client;
+  private BrokerClient client;
 
   @BeforeEach
   void start() throws IOException {
     broker = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     broker.setSoTimeout(TIMEOUT_MS);
     client =
-        new InterBrokerClient(
+        new BrokerClient(
             loop,
             transport,
             CODECS,
             "127.0.0.1",
             broker.getLocalPort(),
-            new InterBrokerClientConfig("test", TIMEOUT_MS, 60_000, 1 << 20));
+            new BrokerClientConfig("test", TIMEOUT_MS, 60_000, 1 << 20));
   }
 
   @AfterEach

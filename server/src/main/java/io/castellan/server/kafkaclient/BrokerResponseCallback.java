@@ -1,11 +1,11 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 /**
- * Receives the outcome of an inter-broker request, once, on the client's event loop.
+ * Receives the outcome of a request to a broker, once, on the client's event loop.
  *
  * @param <R> the response record
  */
-public interface InterBrokerCallback<R extends Record> {
+public interface BrokerResponseCallback<R extends Record> {
   /**
    * Handles the response.
    *
@@ -17,13 +17,13 @@ public interface InterBrokerCallback<R extends Record> {
   /**
    * Handles a failure. The request may still have been executed.
    *
-   * @param reason a description for logs that names the other broker
+   * @param reason a description for logs that names the broker
    */
   void onFailure(String reason);
 
   /**
-   * Handles a refused connection, which means that the other broker's process is down and the
-   * request was not executed. Treated as any other failure by default.
+   * Handles a refused connection, which means that the broker's process is down and the request was
+   * not executed. Treated as any other failure by default.
    */
   default void onConnectionRefused(String reason) {
     onFailure(reason);

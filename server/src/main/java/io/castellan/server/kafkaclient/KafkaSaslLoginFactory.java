@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.KerberosClientLogin;
@@ -13,11 +13,11 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the SASL logins with which this broker authenticates to other brokers. */
-public final class InterBrokerLoginFactory {
+/** Creates the SASL logins with which a client authenticates to brokers. */
+public final class KafkaSaslLoginFactory {
   private static final String GSSAPI = "GSSAPI";
 
-  private InterBrokerLoginFactory() {}
+  private KafkaSaslLoginFactory() {}
 
   /**
    * Creates a login for a mechanism.

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.ResponseHeader;
@@ -13,10 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of an inter-broker client, which matches responses to requests. Owned by its event
- * loop.
+ * One connection of a broker client, which matches responses to requests. Owned by its event loop.
  */
-final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
+final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private static final int MIN_TICK_MS = 10;
 
   /**
@@ -25,10 +24,10 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
    */
   private static final double SESSION_LIFETIME_FRACTION = 0.85;
 
-  private final InterBrokerClient client;
+  private final BrokerClient client;
   private final Codecs codecs;
-  private final InterBrokerClientConfig config;
-  private final ArrayDeque<InterBrokerRequest<?, ?>> inFlight = new ArrayDeque<>();
+  private final BrokerClientConfig config;
+  private final ArrayDeque<PendingBrokerRequest<?, ?>> inFlight = new ArrayDeque<>();
   private @Nullable ChannelHandlerContext context;
   private @Nullable ScheduledFuture<?> timeoutCheck;
   private @Nullable ScheduledFuture<?> drainTimer;
@@ -36,7 +35,7 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
   private String closeReason = "closed the connection";
   private int oldestCorrelationId;
 
-  InterBrokerConnection(InterBrokerClient client, Codecs codecs, InterBrokerClientConfig config) {
+  BrokerClientConnection(BrokerClient client, Codecs codecs, BrokerClientConfig config) {
     this.client = client;
     this.codecs = codecs;
     this.config = config;
@@ -57,7 +56,7 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   /**
    * Schedules this connection to be replaced shortly before its SASL session expires. After expiry,
-   * the other broker would close it on the next request (KIP-368). The connection closes once all
+   * the broker would close it on the next request (KIP-368). The connection closes once all
    * outstanding responses have arrived.
    */
   void onAuthenticated(long sessionMs) {
@@ -89,7 +88,7 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /** Writes a request. Its callback receives the response or the failure. */
-  void send(InterBrokerRequest<?, ?> pending) {
+  void send(PendingBrokerRequest<?, ?> pending) {
     ChannelHandlerContext ctx = context;
     if (ctx == null || !ctx.channel().isActive()) {
       pending.callback().onFailure(client.withBrokerAddress(closeReason));
@@ -117,7 +116,7 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
   @Override
   protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
-    InterBrokerRequest<?, ?> pending = inFlight.peek();
+    PendingBrokerRequest<?, ?> pending = inFlight.peek();
     if (pending == null) {
       close("sent a response without a request");
       return;
@@ -135,7 +134,8 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
     closeIfDone();
   }
 
-  private <R extends Record> void completeRequest(InterBrokerRequest<?, R> pending, ByteBuf frame) {
+  private <R extends Record> void completeRequest(
+      PendingBrokerRequest<?, R> pending, ByteBuf frame) {
     R response;
     try {
       response = codecs.of(pending.responseType(), pending.version()).read(frame);
@@ -163,14 +163,14 @@ final class InterBrokerConnection extends SimpleChannelInboundHandler<ByteBuf> {
       drainTimer.cancel(false);
     }
     client.onClosed(this);
-    InterBrokerRequest<?, ?> pending;
+    PendingBrokerRequest<?, ?> pending;
     while ((pending = inFlight.poll()) != null) {
       pending.callback().onFailure(client.withBrokerAddress(closeReason));
     }
   }
 
   private void checkTimeout() {
-    InterBrokerRequest<?, ?> oldest = inFlight.peek();
+    PendingBrokerRequest<?, ?> oldest = inFlight.peek();
     if (oldest != null) {
       long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.createdNanos());
       if (waitedMs > config.requestTimeoutMs()) {

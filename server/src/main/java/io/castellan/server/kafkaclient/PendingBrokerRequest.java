@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.RequestHeader;
@@ -11,13 +11,13 @@ import io.netty.buffer.ByteBufAllocator;
  *
  * @param createdNanos when the request was submitted to the client
  */
-record InterBrokerRequest<Q extends Record, R extends Record>(
+record PendingBrokerRequest<Q extends Record, R extends Record>(
     ApiKey api,
     int version,
     Q request,
     Class<Q> requestType,
     Class<R> responseType,
-    InterBrokerCallback<R> callback,
+    BrokerResponseCallback<R> callback,
     long createdNanos) {
 
   OutboundFrame encode(

@@ -9,5 +9,5 @@ import org.jspecify.annotations.Nullable;
  *     steadily
  * @param threshold the configured limit for this group, or null
  */
-public record GroupLag(
+public record SampledGroupLag(
     String group, long lag, long growth, long windowMs, @Nullable Long threshold) {}

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.schema.Codecs;
@@ -10,10 +10,10 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds TLS, SASL or both to outgoing connections to other brokers. Incoming connections are not
- * affected. Thread-safe.
+ * Adds TLS, SASL or both to outgoing connections to brokers. Incoming connections are not affected.
+ * Thread-safe.
  */
-public final class InterBrokerTlsSaslInitializer implements ChannelSecurityInitializer {
+public final class BrokerClientTlsSaslInitializer implements ChannelSecurityInitializer {
   /** The maximum response size during authentication. */
   private static final int MAX_SASL_RESPONSE_BYTES = 1 << 20;
 
@@ -27,9 +27,9 @@ public final class InterBrokerTlsSaslInitializer implements ChannelSecurityIniti
    *
    * @param tls null for plaintext connections
    * @param login null if the listener does not use SASL
-   * @param maxSessionMs the SASL session lifetime on the other brokers, or 0 if it does not expire
+   * @param maxSessionMs the SASL session lifetime on the brokers, or 0 if it does not expire
    */
-  public InterBrokerTlsSaslInitializer(
+  public BrokerClientTlsSaslInitializer(
       @Nullable TlsContext tls, @Nullable SaslClientLogin login, long maxSessionMs, Codecs codecs) {
     this.tls = tls;
     this.login = login;
@@ -51,7 +51,7 @@ public final class InterBrokerTlsSaslInitializer implements ChannelSecurityIniti
           .pipeline()
           .addLast(
               frameDecoder,
-              new InterBrokerSaslHandler(
+              new KafkaSaslClientHandler(
                   login, address.getHostString(), maxSessionMs, codecs, frameDecoder));
     }
   }

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
@@ -25,10 +25,10 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates a new connection to another broker with SASL and then removes itself from the
- * pipeline. Writes are queued until then. Owned by the connection's event loop.
+ * Authenticates a new connection to a broker with SASL and then removes itself from the pipeline.
+ * Writes are queued until then. Owned by the connection's event loop.
  */
-final class InterBrokerSaslHandler extends ChannelDuplexHandler {
+final class KafkaSaslClientHandler extends ChannelDuplexHandler {
   /**
    * The SaslHandshake version to send. Every broker since 1.0 supports it, and it is not a flexible
    * version.
@@ -55,7 +55,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
    * @param maxSessionMs the SASL session lifetime, or 0 if it does not expire
    * @param frameDecoder decodes the SASL responses and is removed together with this handler
    */
-  InterBrokerSaslHandler(
+  KafkaSaslClientHandler(
       SaslClientLogin login,
       String host,
       long maxSessionMs,
@@ -112,7 +112,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
       throw new SaslException(
           "SASL mechanism "
               + login.mechanism()
-              + " is not enabled on the other broker (enabled: "
+              + " is not enabled on the broker (enabled: "
               + response.mechanisms()
               + ")");
     }
@@ -187,7 +187,7 @@ final class InterBrokerSaslHandler extends ChannelDuplexHandler {
       context.write(next.message(), next.promise());
     }
     context.flush();
-    InterBrokerConnection connection = context.pipeline().get(InterBrokerConnection.class);
+    BrokerClientConnection connection = context.pipeline().get(BrokerClientConnection.class);
     long sessionMs =
         maxSessionMs > 0 ? Math.min(maxSessionMs, credentialLifetimeMs) : credentialLifetimeMs;
     if (sessionMs != Long.MAX_VALUE && connection != null) {

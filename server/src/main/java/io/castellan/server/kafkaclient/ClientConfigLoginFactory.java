@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.SaslClientLogin;
@@ -37,7 +37,7 @@ public final class ClientConfigLoginFactory {
       return oauthBearerLogin(security);
     }
     SaslClientLogin login =
-        InterBrokerLoginFactory.create(
+        KafkaSaslLoginFactory.create(
             mechanism, section(security.jaas()), security.kerberosService());
     if (login == null) {
       throw new ConfigException("sasl.jaas.config must contain a username and a password");

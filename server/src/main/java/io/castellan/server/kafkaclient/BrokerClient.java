@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.interbroker;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
@@ -21,19 +21,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for one other broker. It connects when there is a request to send and reconnects for
- * later requests after a disconnect. Responses arrive in request order. Any thread may send;
- * everything else runs on the client's event loop.
+ * A client for one broker. It connects when there is a request to send and reconnects for later
+ * requests after a disconnect. Responses arrive in request order. Any thread may send; everything
+ * else runs on the client's event loop.
  */
-public final class InterBrokerClient implements AutoCloseable {
+public final class BrokerClient implements AutoCloseable {
   private final EventLoop loop;
   private final NettyTransport transport;
   private final Codecs codecs;
   private final String host;
   private final int port;
-  private final InterBrokerClientConfig config;
-  private final ArrayDeque<InterBrokerRequest<?, ?>> unsent = new ArrayDeque<>();
-  private @Nullable InterBrokerConnection connection;
+  private final BrokerClientConfig config;
+  private final ArrayDeque<PendingBrokerRequest<?, ?>> unsent = new ArrayDeque<>();
+  private @Nullable BrokerClientConnection connection;
   private Runnable disconnectListener = () -> {};
   private boolean connecting;
   private boolean closed;
@@ -44,13 +44,13 @@ public final class InterBrokerClient implements AutoCloseable {
    * @param transport the transport that owns the event loop
    * @param host resolved at every connection attempt, so that a broker's address may change
    */
-  public InterBrokerClient(
+  public BrokerClient(
       EventLoop loop,
       NettyTransport transport,
       Codecs codecs,
       String host,
       int port,
-      InterBrokerClientConfig config) {
+      BrokerClientConfig config) {
     this.loop = loop;
     this.transport = transport;
     this.codecs = codecs;
@@ -62,30 +62,34 @@ public final class InterBrokerClient implements AutoCloseable {
   /**
    * Sends a request.
    *
-   * @param version the API version, which the other broker must support
+   * @param version the API version, which the broker must support
    * @param callback receives the response or the failure
    */
   public <Q extends Record, R extends Record> void send(
-      ApiKey api, int version, Q request, Class<R> responseType, InterBrokerCallback<R> callback) {
+      ApiKey api,
+      int version,
+      Q request,
+      Class<R> responseType,
+      BrokerResponseCallback<R> callback) {
     // The cast is safe, because the request is a Java record and record classes are final.
     @SuppressWarnings("unchecked")
     Class<Q> requestType = (Class<Q>) request.getClass();
-    InterBrokerRequest<Q, R> pending =
-        new InterBrokerRequest<>(
+    PendingBrokerRequest<Q, R> pending =
+        new PendingBrokerRequest<>(
             api, version, request, requestType, responseType, callback, System.nanoTime());
     loop.execute(() -> onSend(pending));
   }
 
   /**
    * Sets a listener that runs on the event loop whenever the connection closes, except after {@link
-   * #close}. This includes a planned reconnect before SASL session expiry, since the other broker
-   * may restart between the two connections.
+   * #close}. This includes a planned reconnect before SASL session expiry, since the broker may
+   * restart between the two connections.
    */
   public void setDisconnectListener(Runnable listener) {
     loop.execute(() -> disconnectListener = listener);
   }
 
-  /** Returns the other broker's address for log lines. */
+  /** Returns the broker's address for log lines. */
   public String peer() {
     return host + ":" + port;
   }
@@ -96,7 +100,7 @@ public final class InterBrokerClient implements AutoCloseable {
     loop.execute(
         () -> {
           closed = true;
-          InterBrokerConnection current = connection;
+          BrokerClientConnection current = connection;
           if (current != null) {
             current.close("client was closed");
           }
@@ -104,8 +108,8 @@ public final class InterBrokerClient implements AutoCloseable {
         });
   }
 
-  private void onSend(InterBrokerRequest<?, ?> pending) {
-    InterBrokerConnection current = connection;
+  private void onSend(PendingBrokerRequest<?, ?> pending) {
+    BrokerClientConnection current = connection;
     if (closed) {
       pending.callback().onFailure(withBrokerAddress("client was closed"));
     } else if (current != null && !current.isDraining()) {
@@ -140,7 +144,7 @@ public final class InterBrokerClient implements AutoCloseable {
                     .pipeline()
                     .addLast(new KafkaFrameDecoder(config.maxResponseBytes()))
                     .addLast(new KafkaFrameEncoder())
-                    .addLast(new InterBrokerConnection(InterBrokerClient.this, codecs, config));
+                    .addLast(new BrokerClientConnection(BrokerClient.this, codecs, config));
               }
             })
         .connect(address)
@@ -162,13 +166,14 @@ public final class InterBrokerClient implements AutoCloseable {
       connected.channel().close();
       return;
     }
-    InterBrokerConnection opened = connected.channel().pipeline().get(InterBrokerConnection.class);
+    BrokerClientConnection opened =
+        connected.channel().pipeline().get(BrokerClientConnection.class);
     if (opened == null) {
       failUnsent("closed the connection immediately");
       return;
     }
     connection = opened;
-    InterBrokerRequest<?, ?> pending;
+    PendingBrokerRequest<?, ?> pending;
     while ((pending = unsent.poll()) != null) {
       opened.send(pending);
     }
@@ -178,7 +183,7 @@ public final class InterBrokerClient implements AutoCloseable {
    * Handles a closed connection. The connection itself fails the requests that were in flight on
    * it.
    */
-  void onClosed(InterBrokerConnection closedConnection) {
+  void onClosed(BrokerClientConnection closedConnection) {
     if (connection == closedConnection) {
       connection = null;
       if (!closed) {
@@ -206,14 +211,14 @@ public final class InterBrokerClient implements AutoCloseable {
     failUnsent(pending -> pending.callback().onFailure(withBrokerAddress(reason)));
   }
 
-  private void failUnsent(Consumer<InterBrokerRequest<?, ?>> failure) {
-    InterBrokerRequest<?, ?> pending;
+  private void failUnsent(Consumer<PendingBrokerRequest<?, ?>> failure) {
+    PendingBrokerRequest<?, ?> pending;
     while ((pending = unsent.poll()) != null) {
       failure.accept(pending);
     }
   }
 
-  /** Prefixes a failure reason with the other broker's address. */
+  /** Prefixes a failure reason with the broker's address. */
   String withBrokerAddress(String reason) {
     return "broker at " + peer() + ": " + reason;
   }

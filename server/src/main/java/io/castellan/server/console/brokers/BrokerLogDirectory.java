@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One log directory of a broker. */
-public record LogDirectory(
+public record BrokerLogDirectory(
     String path,
     boolean offline,
     int replicas,
@@ -15,10 +15,10 @@ public record LogDirectory(
     @Description("The size of the volume; null before Kafka 3.3") @Nullable Long totalBytes,
     @Description("The free space of the volume; null before Kafka 3.3") @Nullable Long freeBytes) {
 
-  static LogDirectory of(DescribeLogDirs.Response.Result directory) {
+  static BrokerLogDirectory of(DescribeLogDirs.Response.Result directory) {
     List<DescribeLogDirs.Response.Partition> replicas =
         directory.topics().stream().flatMap(topic -> topic.partitions().stream()).toList();
-    return new LogDirectory(
+    return new BrokerLogDirectory(
         directory.logDir(),
         directory.errorCode() != ErrorCode.NONE.code(),
         replicas.size(),

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The clients that a quota applies to: a user, a client id, both, or an IP address. Each part is
  * absent, a name, or the default for all names that have no quota of their own.
  */
-public record QuotaEntity(
+public record QuotaTarget(
     @Nullable String user,
     boolean defaultUser,
     @Nullable String clientId,
@@ -27,7 +27,7 @@ public record QuotaEntity(
   private static final String CLIENT_ID = "client-id";
   private static final String IP = "ip";
 
-  static QuotaEntity of(List<DescribeClientQuotas.Response.EntityData> parts) {
+  static QuotaTarget of(List<DescribeClientQuotas.Response.EntityData> parts) {
     Map<String, String> names = new HashMap<>();
     Set<String> defaults = new HashSet<>();
     for (DescribeClientQuotas.Response.EntityData part : parts) {
@@ -37,7 +37,7 @@ public record QuotaEntity(
         names.put(part.entityType(), part.entityName());
       }
     }
-    return new QuotaEntity(
+    return new QuotaTarget(
         names.get(USER),
         defaults.contains(USER),
         names.get(CLIENT_ID),
