@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -38,6 +39,11 @@ public final class StartupBenchmark {
       System.out.println(RESULT + measure(args[0]) + " " + measure(args[0]));
       System.exit(0);
     }
+    if (args.length == 2) {
+      LoggerFactory.getILoggerFactory();
+      System.out.println(RESULT + millisToFirstRecord(args[1], System.nanoTime()));
+      System.exit(0);
+    }
     List<Times> castellan = new ArrayList<>();
     List<Times> spring = new ArrayList<>();
     for (int round = 0; round < ROUNDS; round++) {
@@ -46,37 +52,66 @@ public final class StartupBenchmark {
     }
     printMedians("First start in a JVM", castellan, spring, Times::firstStartMs);
     printMedians("Second start", castellan, spring, Times::secondStartMs);
+    printClientTime(spring);
+  }
+
+  /**
+   * Prints the lower bound for the first start: the time that the clients take in a fresh JVM when
+   * the broker is already running in another.
+   */
+  private static void printClientTime(List<Times> spring) throws IOException, InterruptedException {
+    measure("castellan"); // Loads the classes that the broker needs for these requests.
+    long[] times = new long[ROUNDS];
+    for (int round = 0; round < ROUNDS; round++) {
+      try (EmbeddedCastellan castellan = EmbeddedCastellan.builder().topic(TOPIC, 1).start()) {
+        times[round] = Long.parseLong(runInNewJvm("clients", castellan.bootstrapServers())[1]);
+      }
+    }
+    long clientsMs = median(LongStream.of(times));
+    long springMs = median(spring.stream().mapToLong(Times::firstStartMs));
+    System.out.printf(
+        "Clients alone in a fresh JVM, with a running broker: %d ms, ratio %.2f to spring's first"
+            + " start%n",
+        clientsMs, (double) clientsMs / springMs);
+  }
+
+  private static long median(LongStream times) {
+    return times.sorted().toArray()[ROUNDS / 2];
   }
 
   private static void printMedians(
       String title, List<Times> castellan, List<Times> spring, ToLongFunction<Times> time) {
-    long castellanMs = castellan.stream().mapToLong(time).sorted().toArray()[ROUNDS / 2];
-    long springMs = spring.stream().mapToLong(time).sorted().toArray()[ROUNDS / 2];
+    long castellanMs = median(castellan.stream().mapToLong(time));
+    long springMs = median(spring.stream().mapToLong(time));
     System.out.printf(
         "%s, to the first consumed record: castellan %d ms, spring %d ms, ratio %.2f%n",
         title, castellanMs, springMs, (double) castellanMs / springMs);
   }
 
   private static Times measureInNewJvm(String broker) throws IOException, InterruptedException {
-    Process process =
-        new ProcessBuilder(
+    String[] times = runInNewJvm(broker);
+    System.out.printf("%-9s first start %5s ms, second %5s ms%n", broker, times[1], times[2]);
+    return new Times(Long.parseLong(times[1]), Long.parseLong(times[2]));
+  }
+
+  /** Runs this class with the arguments, and returns the words of its result line. */
+  private static String[] runInNewJvm(String... args) throws IOException, InterruptedException {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-classpath",
                 System.getProperty("java.class.path"),
-                StartupBenchmark.class.getName(),
-                broker)
-            .redirectErrorStream(true)
-            .start();
+                StartupBenchmark.class.getName()));
+    command.addAll(List.of(args));
+    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     List<String> output = process.inputReader().lines().toList();
     process.waitFor();
-    String[] times =
-        output.stream()
-            .filter(line -> line.startsWith(RESULT))
-            .findFirst()
-            .orElseThrow(() -> new IllegalStateException(String.join("\n", output)))
-            .split(" ");
-    System.out.printf("%-9s first start %5s ms, second %5s ms%n", broker, times[1], times[2]);
-    return new Times(Long.parseLong(times[1]), Long.parseLong(times[2]));
+    return output.stream()
+        .filter(line -> line.startsWith(RESULT))
+        .findFirst()
+        .orElseThrow(() -> new IllegalStateException(String.join("\n", output)))
+        .split(" ");
   }
 
   private static long measure(String broker) {
