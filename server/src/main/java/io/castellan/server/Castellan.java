@@ -220,7 +220,7 @@ public final class Castellan {
         Files.deleteIfExists(ready);
       }
     } catch (IOException e) {
-      log.warn("Failed to delete the ready file: {}", e.getMessage());
+      log.warn("Failed to delete the file that tells scripts and health checks that the server is ready: {}", e.getMessage());
     }
     node.close();
     log.info("Castellan has shut down");

@@ -38,9 +38,9 @@ final class OverLimitKafkaRequestRejector {
             ? null
             : errorResponse(codec, cause.getMessage());
     log.warn(
-        "Rejected a request{}: {} request=[{}]",
-        response == null ? " and closed its connection" : "",
+        "Rejected a request that exceeds a limit of the broker: {} connectionClosed={} request=[{}]",
         cause.getMessage(),
+        response == null,
         context);
     if (response == null) {
       responseSlot.close();

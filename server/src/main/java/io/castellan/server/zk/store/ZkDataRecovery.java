@@ -96,7 +96,7 @@ public final class ZkDataRecovery {
         log.error(
             "Recent ZooKeeper transactions are missing, because a snapshot is corrupt and the"
                 + " transaction logs end before its zxid. An ensemble member gets them from the"
-                + " leader; on a standalone server restore the file from a backup file={}"
+                + " leader; on a standalone server, restore the snapshot from a backup. snapshot={}"
                 + " recoveredZxid=0x{}",
             skipped.path(),
             Long.toHexString(recoveredZxid));

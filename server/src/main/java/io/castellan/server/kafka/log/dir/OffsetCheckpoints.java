@@ -264,7 +264,8 @@ public final class OffsetCheckpoints {
       }
       corruptCheckpoints.add(checkpoint);
       LOG.warn(
-          "Rebuilding the damaged checkpoint file {} ({}). As a result, {}",
+          "Rebuilding the damaged checkpoint file of a log directory's offsets file={} reason=[{}]"
+              + " effect=[{}]",
           path.resolve(checkpoint),
           e.getMessage(),
           consequence(checkpoint));

@@ -209,9 +209,10 @@ public final class ListenerSecurityFactory {
     }
     if (validation.audiences().isEmpty()) {
       log.warn(
-          "OAUTHBEARER accepts {}. Set sasl.oauthbearer.expected.audience listener={}",
-          validation.anyAudience() ? "tokens for any audience" : "only tokens without an audience",
-          listener);
+          "OAUTHBEARER has no expected audience for tokens. Set sasl.oauthbearer.expected.audience"
+              + " listener={} accepts=[{}]",
+          listener,
+          validation.anyAudience() ? "tokens for any audience" : "only tokens without an audience");
     }
     return new SignedOAuthBearerMechanism(validation, section, InstantSource.system());
   }
