@@ -97,9 +97,9 @@ public final class EmbeddedServer {
   }
 
   /**
-   * Ends the thread on which Netty reports that an event loop has terminated, which would otherwise
-   * stay for another second. When interrupted, it exits as soon as its queue is empty, and the next
-   * task starts a new one.
+   * Stops the thread of Netty's GlobalEventExecutor, which would otherwise stay alive for a second
+   * after shutdown. The interrupted thread exits as soon as its queue is empty. Netty starts a new
+   * thread for the next task.
    */
   private static void endGlobalExecutorThread() {
     GlobalEventExecutor executor = GlobalEventExecutor.INSTANCE;

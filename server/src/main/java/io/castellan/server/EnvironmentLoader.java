@@ -49,7 +49,10 @@ final class EnvironmentLoader {
     }
   }
 
-  /** Loads the config with the volumes of this process's file system. */
+  /**
+   * Loads the config from the environment, looking for mounted volumes under the real file system
+   * root.
+   */
   static EnvironmentLoader load(
       CommandLine commandLine,
       Map<String, String> environment,
@@ -108,8 +111,8 @@ final class EnvironmentLoader {
   }
 
   /**
-   * Logs the config, sets the log level and writes the files. The main class's lines stay visible
-   * at any level, because scripts wait for them.
+   * Logs the config, sets the log level and creates files such as myid. The main class always logs
+   * at INFO, because scripts wait for its startup messages.
    */
   void prepareStart(Logger log) throws StartException {
     describe().forEach(line -> log.info("Effective config of {}", line));

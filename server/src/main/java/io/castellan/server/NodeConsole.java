@@ -65,8 +65,8 @@ final class NodeConsole implements LocalServers, AutoCloseable {
   }
 
   /**
-   * Starts listening if the console is enabled. A failure stops the node only if its config asks
-   * for a console.
+   * Starts the console if it is enabled. A startup failure stops the node only if the console was
+   * configured explicitly, rather than enabled by default.
    */
   void start(@Nullable String defaultListener) throws IOException {
     ConsoleConfig configured = configOf(config, null);
@@ -78,7 +78,8 @@ final class NodeConsole implements LocalServers, AutoCloseable {
         server = byDefault == null ? null : ConsoleServer.start(byDefault, this);
       } catch (IOException | ConfigException e) {
         log.warn(
-            "Starting without the web console. Set castellan.console.listener to enable it reason=[{}]",
+            "Starting without the web console. Set castellan.console.listener to enable it"
+                + " reason=[{}]",
             e.getMessage());
       }
     }

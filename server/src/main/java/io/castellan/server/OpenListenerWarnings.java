@@ -22,7 +22,10 @@ final class OpenListenerWarnings {
 
   private OpenListenerWarnings() {}
 
-  /** Returns one log line per such listener, including the controller listeners. */
+  /**
+   * Returns a warning for each listener, including controller listeners, that other machines can
+   * use without authenticating.
+   */
   static List<String> of(ServerConfig config) {
     OpenListenerWarnings open = new OpenListenerWarnings();
     if (config.kraft() != null) {
@@ -33,7 +36,7 @@ final class OpenListenerWarnings {
     return open.warnings;
   }
 
-  /** Returns one log line per such listener. */
+  /** Returns a warning for each listener that other machines can use without authenticating. */
   static List<String> of(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
     OpenListenerWarnings open = new OpenListenerWarnings();
     if (zooKeeper != null) {
@@ -69,7 +72,10 @@ final class OpenListenerWarnings {
     }
   }
 
-  /** Any client can obtain an identity in these schemes, so requiring one keeps nobody out. */
+  /**
+   * Returns whether the required auth schemes include digest or ip, with which any client can
+   * authenticate.
+   */
   private static boolean acceptsAnyPassword(ZooCfg config) {
     List<String> schemes = config.auth().required().schemes();
     return schemes.contains("digest") || schemes.contains("ip");
@@ -132,7 +138,10 @@ final class OpenListenerWarnings {
     }
   }
 
-  /** Judges by the text, because a DNS lookup could delay startup. */
+  /**
+   * Returns whether a host is a loopback address. It checks only the string, because a DNS lookup
+   * could delay startup.
+   */
   private static boolean isLoopback(String host) {
     return host.equalsIgnoreCase("localhost")
         || host.startsWith("127.")

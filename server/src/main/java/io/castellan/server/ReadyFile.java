@@ -7,9 +7,10 @@ import io.castellan.server.config.ZooCfg;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of the file that {@code -Dcastellan.readyFile} names. The first line is the pid.
- * Each other line, {@code SIDE plaintext|tls HOST PORT}, is an address for a health check to probe,
- * so that the container image's shell script need not parse the configuration.
+ * Builds the contents of the file that {@code -Dcastellan.readyFile} names. The first line is the
+ * pid. Each other line is an address to probe, in the form {@code Kafka|ZooKeeper plaintext|tls
+ * HOST PORT}. The container's health check script reads this file instead of parsing the
+ * configuration.
  */
 final class ReadyFile {
   private ReadyFile() {}
@@ -22,7 +23,8 @@ final class ReadyFile {
       append(text, "ZooKeeper", true, zooKeeper.tls().host(), zooKeeper.tls().port());
     }
     if (broker != null) {
-      // The inter-broker listener is the only one that cannot be removed at run time.
+      // Report the inter-broker listener, because it is the only listener that cannot be removed at
+      // run time.
       ListenerSettings settings = broker.listeners();
       for (Endpoint listener : settings.listeners()) {
         if (listener.name().equals(settings.interBroker())) {
@@ -36,7 +38,9 @@ final class ReadyFile {
 
   private static void append(StringBuilder text, String side, boolean tls, String host, int port) {
     if (port == 0) {
-      return; // The operating system chose the port.
+      // Port 0 means that the operating system chose the port, so the config has no address to
+      // report.
+      return;
     }
     boolean allInterfaces = host.isEmpty() || host.equals("0.0.0.0") || host.equals("::");
     text.append(side).append(tls ? " tls " : " plaintext ");

@@ -67,7 +67,7 @@ record ServerConfig(
   }
 
   /**
-   * Returns a copy with the servers that the keys of a server.properties configure.
+   * Returns a copy of this config with the broker or KRaft node that server.properties configures.
    *
    * @throws ConfigException with a one-line message that names the key or directory
    */

@@ -23,7 +23,7 @@ class CheckCommandTest {
   @TempDir Path directory;
 
   @Test
-  void validConfigPassesWhileItsPortIsInUseAndNothingIsWritten() throws IOException {
+  void checkPassesWhileListenerPortIsInUseAndCreatesNoLogDir() throws IOException {
     try (ServerSocket running = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertLinesMatch(
           List.of(
@@ -41,7 +41,8 @@ class CheckCommandTest {
       value = {
         "log.dirs=/dev/null/logs | /dev/null is not a directory",
         "listeners=PLAINTEXT://:1,SSL://:2 ssl.keystore.location=/no/such.jks | /no/such.jks",
-        "listeners=PLAINTEXT://:1,SASL_PLAINTEXT://:2 sasl.enabled.mechanisms=PLAIN | has no JAAS config",
+        "listeners=PLAINTEXT://:1,SASL_PLAINTEXT://:2 sasl.enabled.mechanisms=PLAIN | has no JAAS"
+            + " config",
         "castellan.initial.topics=orders | orders is not in the format"
       })
   void reportsWhatWouldStopTheBroker(String lines, String expected) {
@@ -55,10 +56,12 @@ class CheckCommandTest {
       throws IOException {
     assertLinesMatch(
         List.of(
-            "Warning: The Kafka listener PLAINTEXT is open to the network without authentication.* address=0.0.0.0:1",
+            "Warning: The Kafka listener PLAINTEXT is open to the network without authentication.*"
+                + " address=0.0.0.0:1",
             "The configuration is valid, with 1 warning"),
         checkBroker(
-            "listeners=PLAINTEXT://:1,LOCAL://localhost:2,SASL://:3 sasl.enabled.mechanisms=SCRAM-SHA-256"
+            "listeners=PLAINTEXT://:1,LOCAL://localhost:2,SASL://:3"
+                + " sasl.enabled.mechanisms=SCRAM-SHA-256"
                 + " listener.security.protocol.map=PLAINTEXT:PLAINTEXT,LOCAL:PLAINTEXT,SASL:SASL_PLAINTEXT"));
   }
 
@@ -68,7 +71,8 @@ class CheckCommandTest {
       value = {
         "tickTime=2000 | client port",
         "clientPortAddress=127.0.0.1 | ''",
-        "sessionRequireClientSASLAuth=true authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider | ''",
+        "sessionRequireClientSASLAuth=true"
+            + " authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider | ''",
         "enforce.auth.enabled=true enforce.auth.schemes=digest | client port",
         "clientPortAddress=::1 admin.serverPort=8080 | AdminServer",
         "clientPortAddress=::1 initLimit=5 syncLimit=5 server.1=a:1:2 server.2=b:1:2 | quorum port"

@@ -66,7 +66,7 @@ class EnvironmentStartupTest {
   }
 
   @Test
-  void confluentImagesServeOverTlsAndKeepDataOnTheirVolumes() throws Exception {
+  void serversStartedFromConfluentVariablesUseTlsAndStoreDataOnMountedVolumes() throws Exception {
     FakeContainer zooKeeper = container("zk", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log");
     FakeContainer kafka = container("kafka", "/var/lib/kafka/data");
     kafka.write("/etc/kafka/secrets/creds", TestKeyStoreGenerator.PASSWORD + "\n");
@@ -108,7 +108,7 @@ class EnvironmentStartupTest {
   }
 
   @Test
-  void apacheImageServesAsCombinedKraftNode() throws Exception {
+  void startsCombinedKraftNodeFromApacheImageVariables() throws Exception {
     start(
         container("kafka"),
         """
@@ -131,7 +131,7 @@ class EnvironmentStartupTest {
   }
 
   @Test
-  void wurstmeisterBrokerCreatesTopicsOnOfficialZooKeeperImage() throws Exception {
+  void brokerCreatesTopicsListedInWurstmeisterCreateTopicsVariable() throws Exception {
     FakeContainer zooKeeper = container("zk", "/data", "/datalog");
     start(zooKeeper, "ZOO_MY_ID=1\nZOO_SERVERS=server.1=localhost:2888:3888;$ZOOKEEPER");
     String broker =
@@ -212,14 +212,16 @@ class EnvironmentStartupTest {
       value = {
         "KAFKA_NUM_PARTITIONS=many | KAFKA_NUM_PARTITIONS: Invalid value many",
         "KAFKA_ADVERTISED_LISTENERS=localhost | KAFKA_ADVERTISED_LISTENERS: ",
-        "KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEYSTORE_LOCATION=/no/such/file KAFKA_INTER_BROKER_LISTENER_NAME=SSL | KAFKA_SSL_KEYSTORE_LOCATION: ",
-        "KAFKA_LOG_DIRS=/dev/null/logs | KAFKA_LOG_DIRS: log.dirs: /dev/null/logs cannot be created",
+        "KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEYSTORE_LOCATION=/no/such/file"
+            + " KAFKA_INTER_BROKER_LISTENER_NAME=SSL | KAFKA_SSL_KEYSTORE_LOCATION: ",
+        "KAFKA_LOG_DIRS=/dev/null/logs | KAFKA_LOG_DIRS: log.dirs: /dev/null/logs cannot be"
+            + " created",
         "KAFKA_AUTHORIZER_CLASS_NAME=com.example.Custom | KAFKA_AUTHORIZER_CLASS_NAME: ",
         "ZOO_TICK_TIME=soon | ZOO_TICK_TIME: Invalid value soon",
         "ZOO_SNAPCOUNT=x | ZOO_SNAPCOUNT: Invalid value x"
       })
-  void invalidValueNamesVariableAndWritesNothing(String variables, String expected)
-      throws Exception {
+  void invalidVariableFailsStartupWithItsNameBeforeAnyFileIsWritten(
+      String variables, String expected) throws Exception {
     FakeContainer container = new FakeContainer(directory);
 
     ConfigException error =

@@ -73,7 +73,8 @@ class KraftClusterTest {
 
   @Test
   void threeNodesLoseNoAcknowledgedRecordWhenTheQuorumLeaderIsKilled() throws Exception {
-    // 256 and 3072 differ from 0 only in bits that a ZooKeeper session id does not have.
+    // A ZooKeeper session id holds only the low 8 bits of the server id, and these three node ids
+    // have the same low 8 bits.
     List<Integer> ids = List.of(0, 256, 3072);
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 0, 256, 3072)) {
       ids.forEach(id -> cluster.define(id, COMBINED, Map.of("broker.session.timeout.ms", "4000")));
@@ -123,7 +124,7 @@ class KraftClusterTest {
   }
 
   @Test
-  void brokerOnlyNodeJoinsAControllerOnlyNodeOfTheSameClusterOnly() throws Exception {
+  void brokerJoinsSeparateControllerOnlyIfBothBelongToSameCluster() throws Exception {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
       cluster.define(1, "controller", Map.of("cluster.id", CLUSTER_ID));
       cluster.define(2, "broker", Map.of());

@@ -63,7 +63,8 @@ class KraftControllerListenerSecurityTest {
 
       assertZooKeeperClientIsRefused(port);
       assertEquals("", exchange(new Socket(InetAddress.getLoopbackAddress(), port), ascii("srvr")));
-      // The hello that the other tests expect to be refused is a valid one.
+      // Control case: this listener accepts the handshake frame, so its rejection in the other
+      // tests is not due to its format.
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
         socket.getOutputStream().write(hello("CLIENT"));
         assertEquals("\0\0\0\2OK", text(socket.getInputStream().readNBytes(6)));
@@ -221,7 +222,10 @@ class KraftControllerListenerSecurityTest {
     return context.getSocketFactory().createSocket("127.0.0.1", port);
   }
 
-  /** Returns the first frame of a node that does not know its cluster yet. */
+  /**
+   * Returns the handshake frame that a node sends to a controller listener before it knows its
+   * cluster id.
+   */
   private static byte[] hello(String service) {
     byte[] text = ascii("castellan-controller/1\n" + service + "\n\n\n");
     return ByteBuffer.allocate(Integer.BYTES + text.length).putInt(text.length).put(text).array();

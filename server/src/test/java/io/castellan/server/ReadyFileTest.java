@@ -25,7 +25,7 @@ class ReadyFileTest {
   }
 
   @Test
-  void omitsAPortThatTheOperatingSystemChooses() {
+  void omitsListenerConfiguredWithPortZero() {
     ZooCfg zooKeeper = ZooCfg.of(Map.of("dataDir", "/data", "clientPort", "0"), Map.of());
 
     assertEquals("7\n", ReadyFile.contents(7, zooKeeper, null));

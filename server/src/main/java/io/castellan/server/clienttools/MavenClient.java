@@ -77,7 +77,10 @@ final class MavenClient implements AutoCloseable {
     return new MavenClient(context, repositories, isOffline(context));
   }
 
-  /** MIMA neither applies nor exposes the offline setting, so the files are read again. */
+  /**
+   * Reads the offline flag from settings.xml. MIMA, the library that sets up Maven Resolver,
+   * neither applies nor exposes that flag.
+   */
   private static boolean isOffline(Context context) throws ClientToolsException {
     DefaultSettingsBuildingRequest request = new DefaultSettingsBuildingRequest();
     request.setUserSettingsFile(context.mavenUserHome().settingsXml().toFile());
@@ -92,7 +95,7 @@ final class MavenClient implements AutoCloseable {
     }
   }
 
-  /** Returns the path that the jar has in the user's local repository, if it is there. */
+  /** Returns the jar's path in the user's local Maven repository. The file may not exist. */
   Path localRepositoryPath(String coordinates) {
     RepositorySystemSession session = context.repositorySystemSession();
     String path =
@@ -167,7 +170,8 @@ final class MavenClient implements AutoCloseable {
     DefaultRepositorySystemSession session =
         new DefaultRepositorySystemSession(context.repositorySystemSession());
     session.setChecksumPolicy(checksumPolicy).setOffline(offline);
-    // The second property makes -Dhttps.proxyHost and -Djavax.net.ssl.* in MAVEN_OPTS apply.
+    // useSystemProperties makes downloads honor -Dhttps.proxyHost and -Djavax.net.ssl.* in
+    // MAVEN_OPTS.
     Map.of(
             "aether.connector.requestTimeout",
             String.valueOf(READ_TIMEOUT_MS),
@@ -189,7 +193,10 @@ final class MavenClient implements AutoCloseable {
     return context.mavenUserHome().settingsXml();
   }
 
-  /** Reports only the position, because the parser's message quotes text that may be a password. */
+  /**
+   * Creates the error for an invalid settings.xml. It gives only the line number, because the
+   * parser's message may quote a password.
+   */
   private static ClientToolsException invalidSettings(SettingsBuildingException e) {
     SettingsProblem problem =
         e.getProblems().stream()

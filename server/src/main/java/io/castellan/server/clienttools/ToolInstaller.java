@@ -74,7 +74,8 @@ final class ToolInstaller {
     for (PinnedJar jar : missingJars(lock)) {
       Path local = maven.localRepositoryPath(jar.coordinates());
       if (jar.matches(local)) {
-        // Written rather than copied, so that the permissions follow the umask, not the source.
+        // Write the bytes instead of using Files.copy, so that the jar's permissions come from the
+        // umask and not from the source file.
         publish(jar, Files.write(staging.resolve(jar.fileName()), Files.readAllBytes(local)));
       } else {
         downloads.add(jar);

@@ -53,7 +53,10 @@ public final class BrokerProperties {
         ConfigProviderResolver.resolve(entries, System.getenv()), ConfigFileDiagnostics.NONE);
   }
 
-  /** Returns settings with other entries and the line numbers and warnings of the original file. */
+  /**
+   * Returns settings that hold the given entries. They keep the original file's line numbers and
+   * warnings for diagnostics.
+   */
   public static Settings withEntries(Settings original, Map<String, String> entries) {
     ConfigFileDiagnostics diagnostics = original.diagnostics();
     return ofResolved(

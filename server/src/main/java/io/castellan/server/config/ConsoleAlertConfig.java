@@ -9,11 +9,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The web console's alert rules.
  *
- * @param webhook where alerts are posted, or null if there are no alerts. It is a secret
- * @param problems the names of the kinds of problems that fire alerts, or {@code all}
- * @param lagThresholds in order of precedence
+ * @param webhook the secret URL to which alerts are posted, or null if alerts are off
+ * @param problems the kinds of cluster problems that fire alerts, or {@code all}
+ * @param lagThresholds the consumer lag limits; the first that matches a group applies
  * @param holdMs how long a problem must last before its alert fires
- * @param alwaysSends whether this console sends even if it is not on the broker with the lowest id
+ * @param alwaysSends whether this console always sends alerts. Otherwise only the console on the
+ *     broker with the lowest id does
  */
 public record ConsoleAlertConfig(
     @Nullable URI webhook,
@@ -54,10 +55,11 @@ public record ConsoleAlertConfig(
   }
 
   /**
-   * Reads the rules.
+   * Reads the alert rules.
    *
    * @param kafka how the console connects to Kafka, or null if it does not
-   * @throws ConfigException if a value is invalid, or if the console could not evaluate the rules
+   * @throws ConfigException if a value is invalid, or if a webhook is set but the console has no
+   *     access to Kafka
    */
   static ConsoleAlertConfig of(Settings settings, @Nullable ConsoleKafkaAccess kafka) {
     URI webhook = hasWebhook(settings) ? parseUrl(settings.getText(WEBHOOK_URL)) : null;
@@ -101,7 +103,7 @@ public record ConsoleAlertConfig(
         return url;
       }
     } catch (URISyntaxException e) {
-      // Its message quotes the URL, so it is replaced by the one below.
+      // The exception's message contains the secret URL, so throw the error below instead.
     }
     throw new ConfigException(
         WEBHOOK_URL + " is not a valid URL. Use http[s]://HOST[:PORT]/PATH, percent-encoded");
@@ -120,7 +122,10 @@ public record ConsoleAlertConfig(
     return new LagThreshold(entry.substring(0, colon).strip(), Long.parseLong(records));
   }
 
-  /** Returns whether problems of the kind with this name fire alerts. */
+  /**
+   * Returns whether alerts are enabled for a kind of cluster problem, given by its name in the
+   * config.
+   */
   public boolean fires(String problemKind) {
     return problems.contains("all") || problems.contains(problemKind);
   }

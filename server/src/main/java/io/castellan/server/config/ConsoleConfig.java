@@ -78,7 +78,8 @@ public record ConsoleConfig(
     Map<String, String> entries = entries(null, settings);
     if (broker == null) {
       entries.put(UI_ENABLED, "false");
-      entries.remove(ConsoleAlertConfig.WEBHOOK_URL); // The brokers send the alerts.
+      // A controller-only node sends no alerts; the consoles on the brokers do.
+      entries.remove(ConsoleAlertConfig.WEBHOOK_URL);
     }
     return ofNode(entries, broker, () -> null, defaultListener);
   }

@@ -73,7 +73,10 @@ public record ConsoleKafkaAccess(
     return fromCommandConfig(settings, configured, null, bootstrapServers, mechanisms, true);
   }
 
-  /** The file's credentials serve users only if the operator has explicitly allowed that. */
+  /**
+   * Creates the Kafka access from the command config file. Console users act with that file's
+   * credentials only if the operator has explicitly allowed it.
+   */
   private static ConsoleKafkaAccess fromCommandConfig(
       Settings settings,
       KafkaClientSecurityConfig configured,
@@ -106,8 +109,8 @@ public record ConsoleKafkaAccess(
   }
 
   /**
-   * Prefers a listener that users can log in to. Among equals it prefers the inter-broker listener,
-   * because every broker's address for it is reachable from this machine.
+   * Chooses the broker listener that the console connects to, preferring one that users can log in
+   * to. The inter-broker listener wins a tie, because this machine can reach every broker on it.
    */
   private static String chooseListener(Settings settings, ListenerSettings listeners) {
     List<String> names = new ArrayList<>(List.of(listeners.interBroker()));

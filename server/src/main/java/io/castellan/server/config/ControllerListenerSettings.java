@@ -135,7 +135,8 @@ public record ControllerListenerSettings(
     if (isBound) {
       return ListenerSecurity.of(Settings.of(settings.table(), entries), name, protocol);
     }
-    // A node that only connects to this listener needs no key store and offers no mechanisms.
+    // This node does not bind the listener and is only its client, so it needs no key store and
+    // only the controller SASL mechanism.
     entries.put(prefix + "sasl.enabled.mechanisms", mechanism);
     Settings client = Settings.of(settings.table(), entries);
     ListenerSecurity withoutTls =

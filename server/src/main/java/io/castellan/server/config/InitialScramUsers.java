@@ -13,12 +13,12 @@ import java.util.StringJoiner;
  * name=password} pairs, URL-encoded and separated by commas.
  */
 public final class InitialScramUsers {
-  /** The broker key that lists the users. */
+  /** The broker config key that lists the SCRAM users to create at startup. */
   public static final String KEY = "castellan.initial.scram.users";
 
   private InitialScramUsers() {}
 
-  /** Returns the key's value for the given passwords by user name. */
+  /** Formats user names and passwords as the value of {@code castellan.initial.scram.users}. */
   public static String format(Map<String, String> passwords) {
     StringJoiner text = new StringJoiner(",");
     passwords.forEach(

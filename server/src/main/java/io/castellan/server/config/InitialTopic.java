@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  */
 public record InitialTopic(
     String name, int partitions, int replicationFactor, Map<String, String> config) {
-  /** The broker key that lists the topics. */
+  /** The broker config key that lists the topics to create at startup. */
   public static final String KEY = "castellan.initial.topics";
 
   private static final Pattern FORMAT =

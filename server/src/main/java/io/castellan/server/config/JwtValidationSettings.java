@@ -125,8 +125,9 @@ public record JwtValidationSettings(
   }
 
   /**
-   * Requires an expected value for a claim if {@code allow.unverified.<claim>} is explicitly false.
-   * Kafka 4.4 also requires it by default, but that would reject configs written for Kafka 3.x.
+   * Requires {@code sasl.oauthbearer.expected.<claim>} to be set if {@code
+   * allow.unverified.<claim>} is explicitly false. Kafka 4.4 requires it by default too. Castellan
+   * does not, so that configs written for Kafka 3.x still work.
    */
   private static void requireExpectedValue(OAuthBearerConfigView keys, String claim) {
     String key = ALLOW_UNVERIFIED + claim;

@@ -101,7 +101,7 @@ public record OAuthLoginSettings(
           HANDLER + " is set, but there is no endpoint to request tokens from. Set " + TOKEN_URL);
     }
     rejectUnsupportedGrants(keys);
-    // Only clients have this key, so it is not in the broker's table.
+    // This is a client-only key that the broker's config definitions lack, so read the raw value.
     String urlEncode = listener.settings().originals().get("sasl.oauthbearer.header.urlencode");
     return new OAuthLoginSettings(
         keys.url(TOKEN_URL),

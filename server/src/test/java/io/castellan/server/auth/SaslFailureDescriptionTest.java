@@ -21,7 +21,7 @@ class SaslFailureDescriptionTest {
   }
 
   @Test
-  void failedExchangesReportClaimedUser() throws SaslException {
+  void failedPlainAndScramExchangesReportUserNameSentByClient() throws SaslException {
     assertClaimsAnn(new PlainSaslMechanism(Map.of()), "\0ann\0password");
     ScramHash hash = Objects.requireNonNull(ScramHash.forMechanismName("SCRAM-SHA-256"));
     assertClaimsAnn(new ScramSaslMechanism(hash, user -> null), "n,,n=ann,r=nonce");

@@ -210,7 +210,7 @@ class ToolInstallerTest {
   }
 
   @Test
-  void invalidProxyVariableIsRejectedWithoutItsValue() {
+  void errorForInvalidProxyVariableOmitsItsValue() {
     environment.put("http_proxy", "http://user:" + PASSWORD + "@127.0.0.1:port");
 
     assertFails(2, "http_proxy");

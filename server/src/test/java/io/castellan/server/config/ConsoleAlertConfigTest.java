@@ -21,7 +21,7 @@ class ConsoleAlertConfigTest {
   private static final String URL = "http://127.0.0.1:1/s3cr3t";
 
   @Test
-  void firstMatchingPatternGivesTheThreshold() {
+  void groupGetsLagThresholdOfFirstMatchingPattern() {
     ConsoleAlertConfig config = alerts("lag.thresholds", "a.b:1, ab*ba:2, x:y*:3, *-etl-*:4");
 
     assertEquals(1, config.lagThreshold("a.b"));
@@ -35,7 +35,7 @@ class ConsoleAlertConfigTest {
 
   @ParameterizedTest
   @EnumSource
-  void everyProblemKindCanBeSelected(ProblemKind kind) {
+  void selectingOneProblemKindEnablesAlertsOnlyForThatKind(ProblemKind kind) {
     ConsoleAlertConfig config = alerts("problems", kind.configName());
 
     for (ProblemKind other : ProblemKind.values()) {
@@ -56,7 +56,7 @@ class ConsoleAlertConfigTest {
     "hold.ms, -1",
     "sender, never"
   })
-  void invalidValueIsRejectedByKeyWithoutQuotingTheUrl(String key, String value) {
+  void errorForInvalidValueNamesKeyAndOmitsWebhookUrl(String key, String value) {
     String message = rejection(() -> alerts(key, value));
 
     assertTrue(message.contains(PREFIX + key), message);
@@ -64,7 +64,7 @@ class ConsoleAlertConfigTest {
   }
 
   @Test
-  void urlIsHiddenInTheConfigsText() {
+  void toStringHidesWebhookUrl() {
     assertFalse(alerts("webhook.url", URL).toString().contains("s3cr3t"));
   }
 
@@ -74,7 +74,8 @@ class ConsoleAlertConfigTest {
     "castellan.console.ui.enabled, false, ui.enabled is true",
     "listener.security.protocol.map, CLIENT:SASL_PLAINTEXT, castellan.console.command.config"
   })
-  void webhookThatCouldNeverBeCalledIsRejected(String key, String value, String remedy) {
+  void webhookIsRejectedIfConsoleIsDisabledOrLacksKafkaCredentials(
+      String key, String value, String remedy) {
     Map<String, String> broker = new HashMap<>();
     broker.put("zookeeper.connect", "127.0.0.1:1");
     broker.put("listeners", "CLIENT://127.0.0.1:2");

@@ -33,7 +33,7 @@ class ConsoleConfigTest {
   }
 
   @Test
-  void keysAreReadFromEitherFileButMustNotConflict() {
+  void consoleKeysMayBeInZooCfgOrServerPropertiesButMustNotConflict() {
     ZooCfg zooCfg =
         ZooCfg.of(
             Map.of("dataDir", "data", "clientPort", "2181", LISTENER, "127.0.0.1:8001"), Map.of());
@@ -105,8 +105,8 @@ class ConsoleConfigTest {
   }
 
   @Test
-  void commandConfigCredentialsAreSharedOnlyWithExplicitOptOut(@TempDir Path directory)
-      throws IOException {
+  void anonymousUsersGetCommandConfigCredentialsOnlyIfAnonymousAccessIsAllowed(
+      @TempDir Path directory) throws IOException {
     Path file = directory.resolve("client.properties");
     Map<String, String> entries =
         new HashMap<>(
@@ -116,7 +116,9 @@ class ConsoleConfigTest {
 
     Files.writeString(
         file,
-        "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=M required username=a password=b;");
+        "security.protocol=SASL_PLAINTEXT\n"
+            + "sasl.mechanism=PLAIN\n"
+            + "sasl.jaas.config=M required username=a password=b;");
     assertTrue(ConsoleConfig.standalone(entries, servers, null).requiresLogin());
 
     Files.writeString(file, "security.protocol=SSL\nssl.keystore.location=client.p12");

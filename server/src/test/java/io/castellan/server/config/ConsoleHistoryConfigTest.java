@@ -15,7 +15,7 @@ class ConsoleHistoryConfigTest {
   private static final List<Path> LOG_DIRS = List.of(Path.of("/data/a"), Path.of("/data/b"));
 
   @Test
-  void defaultIsTheFirstLogDirectoryOrMemory() {
+  void historyIsStoredInFirstLogDirByDefaultAndInMemoryWithoutLogDirs() {
     assertEquals(Path.of("/data/a"), config(Map.of(), LOG_DIRS).directory());
     assertNull(config(Map.of(), List.of()).directory());
     assertNull(config(Map.of("castellan.console.history.dir", ""), LOG_DIRS).directory());

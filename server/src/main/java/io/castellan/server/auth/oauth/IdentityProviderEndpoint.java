@@ -113,8 +113,8 @@ final class IdentityProviderEndpoint {
   }
 
   /**
-   * Repeats a failed attempt until the backoff delays add up to their maximum, as Apache Kafka
-   * does.
+   * Retries a failed request with backoff. As in Apache Kafka, it gives up when the total time
+   * would exceed the maximum backoff.
    */
   static <T> T withRetries(RetryBackoff backoff, Attempt<T> attempt) throws IOException {
     long startMs = Clock.SYSTEM.monotonicMs();
@@ -195,7 +195,10 @@ final class IdentityProviderEndpoint {
     }
   }
 
-  /** Returns the error code of RFC 6749, section 5.2. The rest of a body may echo credentials. */
+  /**
+   * Returns only the OAuth error code (RFC 6749, section 5.2) from a response body, because the
+   * rest of the body may echo credentials.
+   */
   private static String oauthErrorCode(String body) {
     Matcher error = Pattern.compile("\"error\"\\s*:\\s*\"([a-z_]{1,40})\"").matcher(body);
     return error.find() ? ", " + error.group(1) : "";

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Obtains tokens with the client credentials grant (RFC 6749, section 4.4) or from a file.
  *
- * <p>A token is replaced on demand, which needs no thread: connections are reopened before their
- * token expires, and the first one after the refresh time requests the next token.
+ * <p>There is no refresh thread. Connections are reopened before their token expires. The first
+ * connection that is opened after a refresh is due requests a new token.
  */
 final class IdentityProviderTokenSource implements AccessToken.Source {
   private static final Logger log = LoggerFactory.getLogger(IdentityProviderTokenSource.class);
@@ -93,7 +93,8 @@ final class IdentityProviderTokenSource implements AccessToken.Source {
 
   private void refresh() {
     try {
-      // Only the first login retries here. Later, connection attempts drive the retries.
+      // Retry here only for the first token. After a failed refresh, a later connection attempt
+      // tries again.
       AccessToken next =
           token == null
               ? IdentityProviderEndpoint.withRetries(settings.backoff(), this::request)

@@ -29,10 +29,13 @@ import org.slf4j.LoggerFactory;
 final class RefreshingJwks {
   private static final Logger log = LoggerFactory.getLogger(RefreshingJwks.class);
 
-  /** The number of consecutive fetches that unknown key ids may trigger. */
+  /** The maximum burst of JWKS fetches that tokens with unknown key ids may trigger. */
   static final int ON_DEMAND_BURST = 5;
 
-  /** The interval at which one more such fetch is allowed. Any client can invent key ids. */
+  /**
+   * After a burst, unknown key ids may trigger one JWKS fetch per this interval. The limit is
+   * needed because any client can invent key ids.
+   */
   static final long ON_DEMAND_INTERVAL_MS = 10_000;
 
   private static final long FETCH_TIMEOUT_MS = 10_000;
@@ -110,7 +113,8 @@ final class RefreshingJwks {
     }
     long nowMs = clock.millis();
     long burstMs = ON_DEMAND_BURST * ON_DEMAND_INTERVAL_MS;
-    // The upper bound keeps a clock that was set back from blocking fetches.
+    // Cap the rate limiter's timestamp, so that setting the clock back does not block fetches for a
+    // long time.
     onDemandBudgetRestoredMs = Math.max(nowMs, Math.min(onDemandBudgetRestoredMs, nowMs + burstMs));
     if (closed || onDemandBudgetRestoredMs + ON_DEMAND_INTERVAL_MS > nowMs + burstMs) {
       return null;

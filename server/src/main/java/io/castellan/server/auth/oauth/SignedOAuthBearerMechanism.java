@@ -50,7 +50,8 @@ public final class SignedOAuthBearerMechanism implements SaslServerMechanism {
           response == null ? "" : UnverifiedJwt.parse(response.token()).headerText("kid");
       return keyId.isEmpty() ? null : jwks.refreshIfUnknown(keyId);
     } catch (InvalidTokenException malformed) {
-      return null; // The exchange rejects the token.
+      // The malformed token is rejected later, when the SASL exchange evaluates it.
+      return null;
     }
   }
 

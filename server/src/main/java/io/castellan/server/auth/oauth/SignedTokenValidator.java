@@ -27,7 +27,10 @@ final class SignedTokenValidator implements TokenValidator {
   /** Bounds the work that an unauthenticated client causes on an event loop. */
   private static final int MAX_TOKEN_CHARS = 128 * 1024;
 
-  /** Excludes {@code none}, and HMAC, with which a public key could be used as the secret. */
+  /**
+   * The accepted signature algorithms. {@code none} is excluded. So is HMAC, because an attacker
+   * could sign a token with the public key as the secret.
+   */
   private static final List<String> ALGORITHMS =
       List.of(
           "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA");
@@ -88,7 +91,8 @@ final class SignedTokenValidator implements TokenValidator {
     if (!settings.issuer().isEmpty()) {
       builder.setExpectedIssuer(settings.issuer());
     }
-    // Without either call, a token that names an audience is rejected, as in Kafka 3.x.
+    // If no expected audience is configured and the check is not skipped, a token with an aud claim
+    // is rejected, as in Kafka 3.x.
     if (settings.anyAudience()) {
       builder.setSkipDefaultAudienceValidation();
     } else if (!settings.audiences().isEmpty()) {

@@ -76,7 +76,8 @@ final class BrokerSaslVariables {
   }
 
   private void addZooKeeperLogin() {
-    // Earlier Bitnami images logged in whenever the user was set, whatever the protocol.
+    // Log in to ZooKeeper whenever KAFKA_ZOOKEEPER_USER is set, even if KAFKA_ZOOKEEPER_PROTOCOL is
+    // not SASL, as older Bitnami images did.
     SaslUserPassword login =
         SaslUserPassword.read(variables, "KAFKA_ZOOKEEPER_USER", "KAFKA_ZOOKEEPER_PASSWORD", null);
     if (login == null) {

@@ -60,7 +60,8 @@ final class BrokerTlsVariables {
   }
 
   /**
-   * In apache/kafka and cp-kafka, variables name the stores and password files in one directory.
+   * Translates the apache/kafka and cp-kafka variables that name key stores, trust stores and
+   * password files in the secrets directory.
    */
   private void addSecretsDirectory() {
     for (String part : List.of("keystore", "truststore", "key")) {
@@ -133,7 +134,8 @@ final class BrokerTlsVariables {
     if (!config.has("ssl.truststore.location") && !config.has("ssl.truststore.certificates")) {
       String name = "KAFKA_TLS_TRUSTSTORE_FILE";
       String file = pem ? "kafka.truststore.pem" : "kafka.truststore.jks";
-      // Without a trust store, the JVM's would accept client certificates from any public CA.
+      // If no trust store is configured, the JVM's default trust store applies, which accepts
+      // client certificates from any public CA.
       if (!hasKeyStore || variables.isSet(name) || bitnamiFile(file) != null) {
         config.derive("ssl.truststore.location", trustStore(name, file), name);
         config.derive("ssl.truststore.type", type, typeName);

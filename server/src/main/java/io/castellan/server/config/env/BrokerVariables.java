@@ -24,7 +24,10 @@ final class BrokerVariables {
   private static final String CREATE_TOPICS = "KAFKA_CREATE_TOPICS";
   private static final int MAX_INTERNAL_REPLICAS = 3;
 
-  /** The variables, without their prefix, whose names do not spell their key. */
+  /**
+   * Maps variable names (without prefix) to config keys where the usual underscore-to-dot rule
+   * gives the wrong key.
+   */
   private static final Map<String, String> IRREGULAR_NAMES =
       Map.of(
           "ZOOKEEPER_CLIENT_CNXN_SOCKET", "zookeeper.clientCnxnSocket",
@@ -32,7 +35,10 @@ final class BrokerVariables {
           "KRAFT_CLUSTER_ID", "cluster.id",
           "CLUSTER_ID", "cluster.id");
 
-  /** Former names in Bitnami's image. The other images do not know them. */
+  /**
+   * Maps obsolete variable names of Bitnami's image to config keys. The other images do not support
+   * these names.
+   */
   private static final Map<String, String> BITNAMI_ALIASES =
       Map.of(
           "LOGS_DIRS", "log.dirs",
@@ -51,7 +57,10 @@ final class BrokerVariables {
               + "|CLIENT_(USERS|PASSWORDS)|(INTER_BROKER|CONTROLLER|BROKER|ZOOKEEPER)_(USER|PASSWORD)"
               + "|CERTIFICATE_PASSWORD|ZOOKEEPER_PROTOCOL)");
 
-  /** The variables that ask for a broker without setting a key directly. */
+  /**
+   * Variables whose presence means that a broker should run, although they do not map directly to a
+   * config key.
+   */
   private static final Pattern SELECTING =
       Pattern.compile("KAFKA_(CREATE_TOPICS|ENABLE_KRAFT|CLIENT_(USERS|PASSWORDS)|SSL_.+|TLS_.+)");
 
@@ -86,7 +95,8 @@ final class BrokerVariables {
     if (mounted != null) {
       config.addFile(mounted);
     }
-    // The keys of single listeners come last, because they depend on the listeners' names.
+    // Translate the {@code listener.name.*} variables last, because translating them requires the
+    // listener names.
     variables.unread("KAFKA_").stream()
         .sorted(Comparator.comparing(name -> withoutPrefix(name).startsWith(LISTENER_NAME)))
         .forEach(this::addVariable);
@@ -135,7 +145,8 @@ final class BrokerVariables {
     if (!name.startsWith(LISTENER_NAME)) {
       return key;
     }
-    // Listener and mechanism names are often written with single underscores, which became dots.
+    // Every single underscore has become a dot. Restore the underscores and hyphens that belong to
+    // listener and SASL mechanism names.
     key = key.replaceFirst("\\.scram[._]sha[._](256|512)\\.", ".scram-sha-$1.");
     String longest = "";
     for (String listener : ConfiguredListeners.of(config).protocols().keySet()) {
@@ -149,8 +160,9 @@ final class BrokerVariables {
   }
 
   /**
-   * The images paste values into a properties file, so compose files use its line continuations in
-   * JAAS configs and its {@code \n} in PEM text. All other backslashes are kept.
+   * Resolves the properties-file escapes that compose files use: line continuations in JAAS configs
+   * and PEM text, and {@code \n} in PEM text. They occur because other Kafka images copy values
+   * into a properties file. All other backslashes are kept.
    */
   private static String withoutPropertiesEscapes(String key, String value) {
     boolean pem = value.startsWith("-----BEGIN");
@@ -162,8 +174,8 @@ final class BrokerVariables {
   }
 
   /**
-   * Returns whether the variables describe a KRaft node. Bitnami's 3.4 images ran one by default,
-   * so files for them name a controller listener or voters, but no roles.
+   * Returns whether the variables describe a KRaft node. Bitnami's 3.4 images used KRaft by
+   * default, so their compose files may set a controller listener or voters without process.roles.
    */
   boolean resolveKraft() {
     String flag = "KAFKA_ENABLE_KRAFT";
@@ -222,7 +234,8 @@ final class BrokerVariables {
     if (initial.matches()) {
       addInitialControllers(name, initial.group(1));
     } else if (!options.matches("(--standalone|--no-initial-controllers)?")) {
-      // The value is not shown, because --add-scram has a password.
+      // The error omits the variable's value, because an --add-scram option would contain a
+      // password.
       throw new ConfigException(
           name
               + " may have only --initial-controllers, --standalone or --no-initial-controllers."
@@ -230,7 +243,10 @@ final class BrokerVariables {
     }
   }
 
-  /** Adds everything else that the broker needs, once it is known to run. */
+  /**
+   * Completes the broker's config with its id, listeners, log directory, initial topics and
+   * security keys. Called only if a broker will run.
+   */
   void complete(String hostName, ProcessSetup setup) {
     resolveIds();
     if (!config.has("process.roles") && config.has("cluster.id")) {
@@ -252,7 +268,10 @@ final class BrokerVariables {
     return config.get(config.has("node.id") ? "node.id" : "broker.id");
   }
 
-  /** A pod has the id of the voter with its name, or else its ordinal. */
+  /**
+   * Replaces a StatefulSet pod name in broker.id or node.id with a number: the id of the voter with
+   * that host name, or else the pod's ordinal.
+   */
   private void resolveIds() {
     for (String key : List.of("broker.id", "node.id")) {
       if (config.has(key) && !PodName.isNumber(config.get(key))) {
@@ -270,8 +289,9 @@ final class BrokerVariables {
   }
 
   /**
-   * Derives the listeners from the advertised ones, as apache/kafka and cp-kafka do. Bitnami and
-   * wurstmeister listen on their own port whatever port is advertised.
+   * Derives {@code listeners} from {@code advertised.listeners}, as the apache/kafka and cp-kafka
+   * images do. The exception is a single PLAINTEXT listener configured for the Bitnami or
+   * wurstmeister image: those bind their own port, not the advertised one.
    */
   private void addListeners() {
     String advertised = config.get("advertised.listeners");
@@ -290,8 +310,8 @@ final class BrokerVariables {
   }
 
   private void addInitialTopics() {
-    // The separator is a set of characters, like the shell's IFS. Its documented form for a line
-    // break is the shell's $'\n'. White space always separates.
+    // KAFKA_CREATE_TOPICS_SEPARATOR is a set of separator characters, like the shell's IFS. White
+    // space always separates topics, so the documented value $'\n' needs no extra separator.
     String separators = variables.get(CREATE_TOPICS + "_SEPARATOR", ",");
     String text = EnvironmentVariables.unquoted(variables.get(CREATE_TOPICS, ""));
     StringJoiner regex = new StringJoiner("|").add("\\s+");
@@ -371,7 +391,10 @@ final class BrokerVariables {
     return Path.of(dirs.isEmpty() ? "" : dirs.get(0));
   }
 
-  /** Returns whether nothing says where the broker listens or what it advertises. */
+  /**
+   * Returns whether the broker's config sets neither listeners nor a host name, bound or
+   * advertised.
+   */
   boolean hasNoAddress() {
     return List.of("listeners", "advertised.listeners", "host.name", "advertised.host.name")
         .stream()

@@ -6,8 +6,9 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The broker's listeners as far as the translation needs them. Malformed entries are skipped here,
- * because the broker's own validation reports them.
+ * The names, protocols and ports of the broker's listeners, parsed for use in translating
+ * environment variables. Malformed entries are skipped here, because the broker's own validation
+ * reports them.
  *
  * @param protocols the security protocol by listener name
  * @param endpoints the entries of the listeners key

@@ -16,10 +16,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds data directories and mounted files at the paths where the common images keep them.
+ * Finds data directories and mounted files at the paths that the common Kafka and ZooKeeper
+ * container images use.
  *
- * <p>An image's data directory is considered only if a volume is mounted there. Its existence says
- * nothing, because Castellan's image contains these directories to give new volumes their owner.
+ * <p>Such a data directory is considered only if a volume is mounted there. The directories always
+ * exist in Castellan's image, so that new volumes inherit the right owner.
  */
 final class ContainerVolumes {
   /** The value of CASTELLAN_DATA_DIR in Castellan's image. */
@@ -29,7 +30,10 @@ final class ContainerVolumes {
   private static final String META_PROPERTIES = "meta.properties";
   private static final String ZOOKEEPER_FILES = "version-2";
 
-  /** ZooKeeper's directory inside a log directory. The name is not that of a partition. */
+  /**
+   * The name of ZooKeeper's data directory when it is inside a Kafka log directory. It cannot be
+   * mistaken for a partition directory.
+   */
   private static final String ZOOKEEPER_IN_LOG_DIR = "castellan-zookeeper";
 
   /** The two directories of a ZooKeeper server, which may be the same. */
@@ -91,7 +95,10 @@ final class ContainerVolumes {
     return inImage && isOnVolume(sample, "/opt/castellan/config") ? firstExisting(sample) : null;
   }
 
-  /** Returns whether a volume is mounted at a directory or at a parent of it within {@code top}. */
+  /**
+   * Returns whether a volume is mounted at {@code dir} or at one of its ancestors, up to and
+   * including {@code top}.
+   */
   private boolean isOnVolume(String dir, String top) {
     return mountPoints.stream()
         .anyMatch(point -> point.startsWith(top) && (dir + "/").startsWith(point + "/"));
@@ -124,9 +131,10 @@ final class ContainerVolumes {
   }
 
   /**
-   * wurstmeister/kafka names its directory after the container's host name, which changes when the
-   * container is recreated with another image. Directories with other names are therefore
-   * candidates too, unless they belong to another broker.
+   * Returns the candidate log directories in wurstmeister/kafka's layout. That image names the
+   * directory after the container's host name, which can change when the container is recreated.
+   * Directories named after other hosts are therefore included, unless they hold another broker's
+   * data.
    */
   private List<Path> wurstmeisterLogDirs(String hostName, String brokerId) {
     Path own = path("/kafka/kafka-logs-" + hostName);
@@ -175,7 +183,8 @@ final class ContainerVolumes {
       String home = "/opt/zookeeper-" + version;
       addPair(candidates, home + "/data", home + "/data", home);
     }
-    // Outside a container, /data is often a disk that holds other things.
+    // Use /data only if it is empty or appears to be ZooKeeper's. Outside a container, it often
+    // holds unrelated files.
     if (list(path("/data"), "[!.]*").stream().allMatch(file -> file.endsWith("lost+found"))
         || mountPoints.contains("/datalog")
         || Files.exists(path("/data/myid"))
@@ -183,8 +192,9 @@ final class ContainerVolumes {
       addPair(candidates, "/data", "/datalog", "/data");
     }
     if (brokerLogDir != null) {
-      // The image's own volume is usually anonymous, so a recreated container would keep the
-      // partitions and lose their metadata.
+      // If the broker has a new volume of its own, store ZooKeeper's data there too. The default
+      // volume is usually anonymous, so recreating the container would lose the metadata but keep
+      // the partitions.
       Path nested = brokerLogDir.resolve(ZOOKEEPER_IN_LOG_DIR);
       boolean newVolume =
           inImage && !brokerLogDir.startsWith(defaultDir) && !holdsKafkaData(brokerLogDir);
@@ -200,8 +210,8 @@ final class ContainerVolumes {
   }
 
   /**
-   * Adds an image's directories. If only one of the two is on a volume, it is used for both
-   * snapshots and the transaction log, because neither is of use without the other.
+   * Adds an image's dataDir and dataLogDir as a candidate. If only one of them is on a volume, that
+   * directory holds both the snapshots and the transaction log, because recovery needs both.
    */
   private void addPair(List<ZooKeeperDirs> candidates, String data, String log, String top) {
     boolean hasData = isOnVolume(data, top);
@@ -211,7 +221,7 @@ final class ContainerVolumes {
     }
   }
 
-  /** Returns the transaction log directory that an image pairs with this data directory. */
+  /** Returns the dataLogDir that the common ZooKeeper images use with the given dataDir. */
   Path dataLogDirOf(Path dataDir) {
     List<ZooKeeperDirs> pairs = new ArrayList<>();
     addPair(pairs, "/var/lib/zookeeper/data", "/var/lib/zookeeper/log", "/var/lib/zookeeper");

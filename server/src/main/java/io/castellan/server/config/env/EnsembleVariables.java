@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class EnsembleVariables {
   private static final Pattern SERVER_LINE = Pattern.compile("(server|group|weight)\\.\\d+=.+");
 
-  /** Bitnami's {@code host:port:port::id}. */
+  /** Matches a server entry that ends in its id, in Bitnami's format {@code host:port:port::id}. */
   private static final Pattern WITH_ID = Pattern.compile("(.+)::(\\d{1,18})");
 
   private static final Pattern HOST_ONLY = Pattern.compile("[^:]+|\\[.+]");
@@ -53,10 +53,14 @@ final class EnsembleVariables {
     }
   }
 
-  /** Adds a list of {@code host[:port:port[:role]][::id]}. The default ids count from 1. */
+  /**
+   * Adds a {@code server.N} key for each {@code host[:port:port[:role]][::id]} entry of a list. An
+   * entry without an id is numbered by its position, starting at 1.
+   */
   private static void addHostList(String variable, String text, SourcedProperties config) {
     Set<String> keys = new HashSet<>();
-    // A semicolon separates servers in cp-zookeeper, but before a number it gives the client port.
+    // cp-zookeeper separates servers with semicolons. A semicolon followed by a number introduces a
+    // client port instead, so do not split there.
     for (String server : EnvironmentVariables.split(text, "[,\\s]+|;(?!\\d+([,;\\s]|$))")) {
       Matcher withId = WITH_ID.matcher(server);
       boolean hasId = withId.matches();
@@ -105,8 +109,9 @@ final class EnsembleVariables {
   }
 
   /**
-   * Returns this server's id, and arranges for a missing myid file to be written. Without an id
-   * variable, the id is that in myid, that of the server with this host's name, or 1.
+   * Returns this ZooKeeper server's id, and registers the myid file for creation if it is missing.
+   * If no variable sets the id, it comes from the myid file, then from the {@code server.N} entry
+   * with this host's name, and finally defaults to 1.
    */
   static long myId(
       EnvironmentVariables variables,
@@ -150,7 +155,9 @@ final class EnsembleVariables {
   }
 
   /**
-   * A pod has the id of the server with its name. If there is none, ordinal 0 is the first server.
+   * Parses a server id, given as a number or a StatefulSet pod name. A pod gets the id of the
+   * server entry with its host name. Without such an entry, it gets its ordinal, plus 1 unless
+   * there is a {@code server.0}.
    */
   private static long parseId(String variable, String value, List<ServerLine> servers) {
     if (PodName.isNumber(value) && !value.startsWith("-")) {

@@ -13,10 +13,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The config that the environment variables describe, as keys that have not been validated yet.
+ * The config keys translated from the environment variables, before validation.
  *
- * @param zooKeeper the zoo.cfg keys, or null if the variables ask for no ZooKeeper server. A KRaft
- *     node has none here, because its ensemble member follows from the broker's keys
+ * @param zooKeeper the zoo.cfg keys, or null if the variables configure no ZooKeeper server. Also
+ *     null for a KRaft node, whose embedded ZooKeeper is configured from server.properties keys
  * @param myId the id of the ZooKeeper server
  * @param broker the server.properties keys, or null if no broker runs
  * @param logLevel the root log level, or null to keep the default
@@ -36,7 +36,8 @@ public record EnvironmentConfig(
   private static final String CHROOT = "/castellan";
 
   /**
-   * Marks a log directory whose cluster is under {@link #CHROOT}. Apache Kafka ignores the file.
+   * The file that marks a log directory whose broker uses the ZooKeeper chroot {@link #CHROOT}.
+   * Apache Kafka ignores the file.
    */
   private static final String CHROOT_MARKER = ".castellan_chroot";
 
@@ -65,8 +66,8 @@ public record EnvironmentConfig(
     BrokerVariables broker = new BrokerVariables(variables, volumes, overrides);
     ZooKeeperVariables zooKeeper = new ZooKeeperVariables(variables, volumes, setup);
 
-    // Bitnami's ALLOW_* variables are often copied to the other service as well, so they select a
-    // side only if nothing else does.
+    // Compose files often set Bitnami's ALLOW_* variables on both the Kafka and the ZooKeeper
+    // container. They decide which server runs only if no other variable does.
     boolean wantsBroker = broker.isSelected();
     boolean wantsZooKeeper = zooKeeper.selectedBy() != null;
     if (!wantsBroker && !wantsZooKeeper) {
@@ -89,7 +90,8 @@ public record EnvironmentConfig(
     }
     if (runsZooKeeper) {
       if (!wantsZooKeeper && broker.restrictsAccess()) {
-        // An open ZooKeeper port would let anyone change the broker's users and ACLs.
+        // Bind ZooKeeper to loopback. Otherwise anyone could connect to it and change the broker's
+        // users and ACLs.
         zooKeeper.config().setDefault("clientPortAddress", "127.0.0.1");
       }
       zooKeeper.complete(hostName, runsBroker ? broker.logDir() : null);
@@ -119,9 +121,9 @@ public record EnvironmentConfig(
   /**
    * Points the broker at the ZooKeeper server in the same process.
    *
-   * <p>A container without any variables may stand in for a ZooKeeper image that needs none. Its
-   * broker therefore uses a chroot; otherwise it would join the cluster of the brokers that connect
-   * to this ZooKeeper. The marker file keeps the chroot if variables are added later.
+   * <p>A container started without any variables may be meant as a plain ZooKeeper server for other
+   * brokers. The local broker then uses a chroot, so that it does not join their cluster. A marker
+   * file in the log directory keeps the chroot in use if variables are added later.
    */
   private static void connectInProcess(
       BrokerVariables broker,
@@ -184,8 +186,8 @@ public record EnvironmentConfig(
   }
 
   /**
-   * Prefixes an error about config keys with the variables that set them or, if none did, with the
-   * variable for the first key that it mentions.
+   * Prefixes a config error with the environment variables that set the keys it mentions. If no
+   * variable set them, the prefix is the variable that would set the first key.
    */
   public String withVariableNames(String message) {
     String withSources = withSources(message);

@@ -33,7 +33,10 @@ final class EnvironmentVariables {
               + "|ANONYMOUS_LOGIN|EMPTY_PASSWORD)(_FILE)?|(HOSTNAME|PORT|RACK|BROKER_ID)_COMMAND"
               + "|CUSTOM_INIT_SCRIPT|STORAGE_FORMAT_ARGS");
 
-  /** What Kubernetes injects for each Service, and Docker for each legacy link. */
+  /**
+   * Matches the variables that Kubernetes injects for each Service and that Docker injects for each
+   * legacy link.
+   */
   private static final Pattern SERVICE_LINK =
       Pattern.compile(
           ".*_(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_\\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)"
@@ -48,7 +51,10 @@ final class EnvironmentVariables {
               + "|DAEMON_USER|DAEMON_GROUP|BASE_DIR|CONF_DIR)|ZOO_(LOG_DIR|LOG_FILE|USER|HC_TIMEOUT)"
               + "|ZOOKEEPER_SASL_ENABLED|KAFKA_SKIP_KRAFT_STORAGE_INIT");
 
-  /** Names that end in _FILE and whose value is the path itself, not the content of that file. */
+  /**
+   * Variables named *_FILE whose value is used as a path. Other *_FILE variables name a file from
+   * which the value is read.
+   */
   private static final Pattern PATH_VALUE =
       Pattern.compile(
           "CASTELLAN_.*|CONFLUENT_.*|.*(STORE|_LOG|_CONF|_PID|_TRACE|DYNAMIC_CONFIG)_FILE");
@@ -59,8 +65,9 @@ final class EnvironmentVariables {
               + "|CERTIFICATE|_USERS");
 
   /**
-   * Security variables that are common in compose files although the images' servers ignore them
-   * too, and Confluent's, which configure components that do not run here.
+   * Variables that look like security settings but are safe to ignore. Some are common in compose
+   * files although the original images ignore them too. The rest configure Confluent components
+   * that Castellan does not run.
    */
   private static final Pattern SECURITY_NAME_WITHOUT_EFFECT =
       Pattern.compile(
@@ -103,7 +110,8 @@ final class EnvironmentVariables {
   }
 
   /**
-   * Converts a name without its prefix to a key: {@code _} is a dot, {@code __} _, {@code ___} -.
+   * Converts a variable name without its prefix to a config key. One underscore becomes a dot, two
+   * become an underscore, and three become a hyphen.
    */
   static String toKey(String name) {
     return name.toLowerCase(Locale.ROOT).replace('_', '.').replace("...", "-").replace("..", "_");
@@ -132,7 +140,10 @@ final class EnvironmentVariables {
     }
   }
 
-  /** Returns the names that start with a prefix and have not been read, including empty ones. */
+  /**
+   * Returns the names of the unread variables that start with a prefix, including variables with an
+   * empty value.
+   */
   List<String> unread(String prefix) {
     return values.keySet().stream()
         .filter(name -> name.startsWith(prefix) && !used.contains(name))
@@ -151,7 +162,10 @@ final class EnvironmentVariables {
         .toList();
   }
 
-  /** Returns the first of several synonyms that is set, or else the first name. */
+  /**
+   * Returns the name of the first of these equivalent variables that is set. If none is set,
+   * returns the first name.
+   */
   String firstSet(String... names) {
     used.addAll(List.of(names));
     for (String name : names) {
@@ -225,7 +239,9 @@ final class EnvironmentVariables {
     warnings.add(warning);
   }
 
-  /** Warns about the unread variables that match a pattern, with the reason why they are unread. */
+  /**
+   * Adds a warning that the unread variables matching a pattern are ignored for the given reason.
+   */
   void ignore(Pattern names, String reason) {
     List<String> ignored = matching(names).stream().filter(used::add).toList();
     if (!ignored.isEmpty()) {
@@ -234,10 +250,10 @@ final class EnvironmentVariables {
   }
 
   /**
-   * Returns all warnings, including one about the variables that nothing has read.
+   * Returns all warnings, including one that lists the unrecognized variables.
    *
-   * @throws ConfigException if one of those is about security, because the server could otherwise
-   *     run with less protection than the operator believes
+   * @throws ConfigException if an unrecognized variable looks like a security setting. Ignoring it
+   *     could leave the server less protected than the operator believes
    */
   List<String> finish() {
     List<String> unknown = unread("").stream().filter(this::isSet).toList();

@@ -35,7 +35,10 @@ record PodName(String name, int ordinal) {
     return value.matches("-?\\d{1,18}");
   }
 
-  /** Returns whether a host name or {@code host:port} is the given short name in some domain. */
+  /**
+   * Returns whether an address refers to the given short host name, ignoring the address's domain
+   * and port.
+   */
   static boolean isHost(String name, String address) {
     return address.equals(name) || address.startsWith(name + ".") || address.startsWith(name + ":");
   }

@@ -31,7 +31,10 @@ public final class ProcessSetup {
     return Collections.unmodifiableMap(systemProperties);
   }
 
-  /** Returns the text of the files to create once the whole config has been validated. */
+  /**
+   * Returns the contents, by path, of the files (such as myid) to create after the config has been
+   * validated.
+   */
   public Map<Path, String> files() {
     return Collections.unmodifiableMap(files);
   }

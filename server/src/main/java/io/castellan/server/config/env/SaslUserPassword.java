@@ -35,7 +35,10 @@ record SaslUserPassword(String user, String password) {
     return new SaslUserPassword(checkName(userName, user), password);
   }
 
-  /** Reads two lists into the passwords by user name, in the order of the lists. */
+  /**
+   * Pairs a variable that lists user names with one that lists passwords. Returns the passwords by
+   * user name, in list order.
+   */
   static Map<String, String> readAll(
       EnvironmentVariables variables,
       String usersName,
@@ -65,7 +68,10 @@ record SaslUserPassword(String user, String password) {
     return new SaslUserPassword(first.getKey(), first.getValue());
   }
 
-  /** A name becomes part of a JAAS option name, where it cannot be quoted. */
+  /**
+   * Rejects special characters in a user name, because the name becomes part of a JAAS option name,
+   * which cannot be quoted.
+   */
   private static String checkName(String variable, String user) {
     if (!user.matches("[\\p{L}\\p{N}_.@$-]+")) {
       throw new ConfigException(

@@ -9,9 +9,9 @@ import java.util.List;
  */
 final class ShellCommandVariables {
   /**
-   * A variable that holds a command.
+   * A variable that holds a shell command.
    *
-   * @param keys the keys of which any one makes the command unnecessary
+   * @param keys the config keys that replace the command; setting any one of them is enough
    * @param replacement the variable to set instead
    */
   private record Command(String name, List<String> keys, String replacement) {}

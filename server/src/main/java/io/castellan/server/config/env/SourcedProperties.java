@@ -164,7 +164,10 @@ public final class SourcedProperties {
     return definition.isSensitive() || SECRET_KEY.matcher(key).find();
   }
 
-  /** Returns the variables that set the keys which a message mentions, in the message's order. */
+  /**
+   * Finds the config keys in an error message and returns the environment variables that set them,
+   * in order of appearance.
+   */
   public Set<String> sourcesMentionedIn(String message) {
     Set<String> sources = new LinkedHashSet<>();
     for (String word : EnvironmentVariables.split(message, "\\.?([^\\w.-]+|$)")) {
@@ -172,7 +175,8 @@ public final class SourcedProperties {
       if (entries.containsKey(key)) {
         sources.add(source(key));
       } else if (key.endsWith("tore")) {
-        // An error about a key store or trust store names the common prefix of its keys.
+        // The error names a prefix such as ssl.keystore, so report the variables that set its
+        // location and password.
         sources.add(source(key + ".location"));
         sources.add(source(key + ".password"));
       }

@@ -52,8 +52,8 @@ final class ZooKeeperSecurityVariables {
   }
 
   /**
-   * Returns whether a feature is switched on. Its other variables are an error unless the operator
-   * has switched it either on or off.
+   * Returns whether a switch variable is on. If the switch is unset, setting any variable that
+   * depends on it is an error.
    */
   private boolean isEnabled(String name, String relatedRegex) {
     if (variables.flag(name, false)) {
@@ -75,8 +75,8 @@ final class ZooKeeperSecurityVariables {
   }
 
   /**
-   * Bitnami's image protects the root znode with an ACL. Requiring SASL for every session protects
-   * the other znodes too, and needs no write to the data tree.
+   * Requires SASL for every ZooKeeper session. Bitnami's image instead sets an ACL on the root
+   * znode, which leaves the other znodes unprotected and needs a write to the data tree.
    */
   private void addClientSasl() {
     config.derive(
@@ -110,7 +110,10 @@ final class ZooKeeperSecurityVariables {
     }
   }
 
-  /** Returns the users of a feature, or none if they come from a JAAS file. */
+  /**
+   * Returns the passwords by user name from a pair of list variables. The result is empty if a JAAS
+   * file defines the users.
+   */
   private Map<String, String> users(String feature, String usersName, String passwordsName) {
     Map<String, String> users = SaslUserPassword.readAll(variables, usersName, passwordsName, null);
     if (users.isEmpty() && !setup.hasJaasFile()) {

@@ -70,7 +70,7 @@ class OAuthBearerClientLoginTest {
   }
 
   @Test
-  void rejectedClientSecretIsNeitherRetriedNorQuoted() throws Exception {
+  void rejectedTokenRequestIsNotRetriedAndErrorOmitsClientSecret() throws Exception {
     try (TestIdentityProvider provider = new TestIdentityProvider()) {
       AccessToken.Source tokens =
           new IdentityProviderTokenSource(

@@ -179,7 +179,7 @@ class SignedOAuthBearerMechanismTest {
   }
 
   @Test
-  void withoutExpectedAudienceRejectsTokensThatNameOneUnlessAllowed() throws Exception {
+  void tokenWithAudienceNeedsExpectedAudienceOrAllowUnverifiedAudienceConfig() throws Exception {
     SaslServerMechanism strict = mechanism("", "expected.audience", "");
     assertRejected("expected.audience", strict, validToken());
     assertTrue(present(strict, tokenWith("aud", null)).isComplete());
@@ -268,7 +268,7 @@ class SignedOAuthBearerMechanismTest {
   }
 
   @Test
-  void failsToStartWithoutKeysAndOmitsSecretsInUrl() {
+  void startupFailsIfJwksIsUnavailableAndErrorOmitsUrlQuery() {
     provider.status = 503;
     IOException failure =
         assertThrows(
