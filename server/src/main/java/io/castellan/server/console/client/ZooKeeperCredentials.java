@@ -73,12 +73,13 @@ public record ZooKeeperCredentials(Scheme scheme, String user, String password) 
             List.of(new ZkClientSettings.Identity(scheme.aclName(), userAndPassword())));
   }
 
-  /** Returns whether an ACL entry with this id names these credentials. */
+  /** Returns whether the id of an ACL entry matches these credentials. */
   boolean matches(Id id) {
     if (!id.scheme().equals(scheme.aclName())) {
       return false;
     }
-    // A server accepts any digest password, so the user name alone proves nothing.
+    // ZooKeeper accepts any password at a digest login, so the password hash must be compared as
+    // well as the user name.
     return scheme == Scheme.SASL
         ? id.id().equals(user)
         : DIGEST_ALGORITHMS.stream().anyMatch(name -> id.id().equals(user + ":" + hash(name)));

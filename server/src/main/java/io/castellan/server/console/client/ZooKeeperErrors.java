@@ -8,7 +8,7 @@ final class ZooKeeperErrors {
   private ZooKeeperErrors() {}
 
   /**
-   * Returns the failure for an error code.
+   * Returns the console exception for a ZooKeeper error code.
    *
    * @param operation what was attempted, such as {@code delete /app}
    */
@@ -19,7 +19,7 @@ final class ZooKeeperErrors {
       case NO_AUTH ->
           ConsoleException.forbidden(
               failed + "the ACL does not allow it. Enter ZooKeeper credentials that it names.");
-      // Not 401, which would end the user's console session.
+      // Respond with HTTP 403, because 401 would end the user's console session.
       case AUTH_FAILED ->
           ConsoleException.forbidden(
               "ZooKeeper did not accept this user name and password. For SASL, the server must also"

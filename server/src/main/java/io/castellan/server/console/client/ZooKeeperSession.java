@@ -57,7 +57,10 @@ public final class ZooKeeperSession implements AutoCloseable {
   private @Nullable Future<?> idleTimer;
   private boolean closed;
 
-  /** The members that were last read, for the times when the ensemble has no quorum. */
+  /**
+   * The ensemble members from the last successful read. They are used while the ensemble has no
+   * quorum.
+   */
   private volatile List<ServerLine> knownMembers = List.of();
 
   /** Starts one asynchronous operation. */
@@ -204,7 +207,7 @@ public final class ZooKeeperSession implements AutoCloseable {
         new IgnoredEvents());
   }
 
-  /** Closes a client, unless another one has replaced it already. */
+  /** Closes the given ZooKeeper client if it is still the current one. */
   private synchronized void disconnect(@Nullable ZkClient expected) {
     if (client != null && client == expected) {
       client.closeAsync();

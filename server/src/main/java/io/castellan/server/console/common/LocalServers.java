@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * them, so the results change over time. Any thread may call these methods, and none may block.
  */
 public interface LocalServers {
-  /** The servers of a console that runs alone. */
+  /** Used when the console runs standalone, with no broker or ZooKeeper server in its process. */
   LocalServers NONE = new LocalServers() {};
 
   /** Returns why the servers cannot serve clients at the moment, or null if they can. */

@@ -1,6 +1,6 @@
 /**
- * Errors, paging, text formatting and the view of the local servers, which all sections of the web
- * console use.
+ * Code that all sections of the web console share: errors, paging, text formatting and access to
+ * the state of the servers in this process.
  */
 @NullMarked
 package io.castellan.server.console.common;

@@ -20,7 +20,8 @@ final class ClassicAssignmentParser {
   /** The task id that stands for the connector itself. */
   private static final int CONNECTOR_INSTANCE = -1;
 
-  // Each task repeats the name of its connector, so a small assignment could fill the heap.
+  // Every parsed task name repeats its connector's name, so without these limits a small assignment
+  // could fill the heap.
   private static final int MAX_TASKS = 1_000;
   private static final int MAX_NAME_CHARS = 200;
 
@@ -32,7 +33,9 @@ final class ClassicAssignmentParser {
   static Map<String, List<Integer>> consumerPartitions(Bytes assignment) {
     try {
       WireReader in = new WireReader(assignment.asByteBuf());
-      in.readShort(); // Every version starts with the fields of version 0.
+      // Skips the version. Every version of a consumer assignment starts with the fields of version
+      // 0.
+      in.readShort();
       return GroupMember.byTopic(
           CODECS.of(ConsumerProtocol.Assignment.class, 0).read(in).assignedPartitions().stream()
               .flatMap(topic -> GroupMember.partitionsOf(topic.topic(), topic.partitions())));
@@ -51,7 +54,7 @@ final class ClassicAssignmentParser {
       WireReader in = new WireReader(metadata.asByteBuf());
       if (in.readShort() >= 1) {
         in.readString(); // The worker's URL.
-        in.readLong(); // Its offset in the config topic.
+        in.readLong(); // The worker's offset in the Connect config topic.
         Bytes previous = in.readBytes();
         if (previous != null) {
           applyConnectAssignment(previous, tasks);

@@ -57,7 +57,10 @@ public final class GroupActions {
         + ".";
   }
 
-  /** A coordinator would set the other offsets and reject only the unknown partition. */
+  /**
+   * Checks all partitions before the commit. Otherwise the coordinator would reject only the
+   * unknown partition and still commit the other offsets.
+   */
   private static void requirePartitionsExist(
       KafkaClusterClient kafka, Set<PartitionId> partitions) {
     Map<String, Integer> counts = new HashMap<>();
@@ -66,7 +69,7 @@ public final class GroupActions {
         .topics()
         .forEach(topic -> counts.put(String.valueOf(topic.name()), topic.partitions().size()));
     for (PartitionId id : partitions) {
-      // For a topic that is not listed, the lookup throws the reason.
+      // If the topic is missing from the metadata, kafka.topic() throws an exception that says why.
       int count = counts.computeIfAbsent(id.topic(), name -> kafka.topic(name).partitions().size());
       if (id.partition() < 0 || id.partition() >= count) {
         throw ConsoleException.notFound(

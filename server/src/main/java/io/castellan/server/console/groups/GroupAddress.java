@@ -8,11 +8,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of a URL that names a group.
  *
- * <p>A group id may be empty, {@code .} or {@code ..}, none of which survives as a path segment:
- * browsers remove dot segments even if they are percent-encoded. These ids get a leading tilde. So
- * does an id that already looks like such a segment, which keeps the mapping unambiguous.
+ * <p>A group id may be empty, {@code .} or {@code ..}. These ids cannot be path segments, because
+ * browsers remove dot segments even if they are percent-encoded. They are therefore escaped with a
+ * leading tilde. An id that already looks escaped, such as {@code ~.}, gets another tilde, which
+ * keeps the mapping unambiguous.
  *
- * @param group the path segment, which is the group id apart from that escape
+ * @param group the path segment: the group id, escaped if necessary
  * @param storage null for {@link OffsetStorage#KAFKA}
  */
 public record GroupAddress(
@@ -24,7 +25,10 @@ public record GroupAddress(
 
   private static final Pattern NEEDS_ESCAPE = Pattern.compile("~*\\.{0,2}");
 
-  /** Where a group keeps its offsets. One id can name a different group in each. */
+  /**
+   * Where a group keeps its offsets. A group in Kafka and a group in ZooKeeper may have the same
+   * id.
+   */
   public enum OffsetStorage {
     KAFKA,
     ZOOKEEPER

@@ -133,7 +133,10 @@ final class GroupDescribeCalls {
     return inputTopics;
   }
 
-  /** An active task consumes its partition number of each input topic of its subtopology. */
+  /**
+   * Converts a member of a streams group. An active task with partition number N consumes partition
+   * N of every input topic of its subtopology.
+   */
   private static GroupMember streamsMember(
       StreamsGroupDescribe.Response.Member member, Map<String, List<String>> inputTopics) {
     StreamsGroupDescribe.Response.Assignment assignment = member.assignment();

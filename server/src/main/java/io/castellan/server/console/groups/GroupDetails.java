@@ -77,7 +77,10 @@ public record GroupDetails(
       @Description("The instance or client ids of up to 10 assigned members")
           List<String> consumers) {
 
-    /** Returns the time lag as the page shows it. */
+    /**
+     * Formats the time lag, which is the age of the next unconsumed record. An estimate is prefixed
+     * with "≈".
+     */
     public String timeLagText() {
       if (lagMs != null && lagMs == 0) {
         return "0 s";

@@ -40,7 +40,8 @@ public record GroupList(ListPage<GroupSummary> groups, List<String> warnings) {
 
   static GroupList fetch(GroupStores stores, ConsoleSession session, Search input) {
     if (input.topic() != null) {
-      session.kafka().topic(input.topic()); // Throws unless the user may describe it.
+      // Throws unless the user may describe the topic.
+      session.kafka().topic(input.topic());
     }
     Set<String> warnings = new LinkedHashSet<>();
     Map<ListedGroup, GroupStore> all = stores.listAll(session, warnings::add);
@@ -52,7 +53,8 @@ public record GroupList(ListPage<GroupSummary> groups, List<String> warnings) {
             .sorted(Comparator.comparing(ListedGroup::id))
             .toList();
 
-    // Members and offsets are fetched only for this page, unless the order or a filter needs them.
+    // Members and offsets are fetched only for the groups on the requested page, unless sorting or
+    // filtering needs them for all groups.
     GroupSummarizer summarizer = new GroupSummarizer(session.kafka(), input.topic(), warnings::add);
     Function<ListedGroup, GroupStore> storeOf = group -> Objects.requireNonNull(all.get(group));
     SortKey sort = Objects.requireNonNullElse(input.sort(), SortKey.NAME);

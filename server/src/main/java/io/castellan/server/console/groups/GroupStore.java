@@ -25,7 +25,10 @@ interface GroupStore {
   /** Returns the descriptions by group id, without the groups that failed. */
   Map<String, GroupDescription> describe(List<ListedGroup> groups, Consumer<String> onFailure);
 
-  /** Passes on the id and the offsets of each group, except for those that failed. */
+  /**
+   * Calls {@code onGroup} with each group's id and offsets. Groups whose offsets cannot be fetched
+   * are skipped.
+   */
   void forEachOffsets(
       List<ListedGroup> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,

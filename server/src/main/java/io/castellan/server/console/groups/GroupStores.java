@@ -10,7 +10,10 @@ import java.util.function.Consumer;
 
 /** Opens the {@link GroupStore}s of a user. Thread-safe. */
 final class GroupStores {
-  /** How long lists skip ZooKeeper after it failed, so that not every page waits for a timeout. */
+  /**
+   * How long group listings skip ZooKeeper after a ZooKeeper failure, so that not every page load
+   * waits for a timeout.
+   */
   private static final long ZOOKEEPER_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final ClusterAccess cluster;
@@ -27,7 +30,10 @@ final class GroupStores {
         : new KafkaGroupStore(session.kafka());
   }
 
-  /** Lists the groups of each store, without ZooKeeper if it is down or closed to the user. */
+  /**
+   * Lists the groups in Kafka and in ZooKeeper. ZooKeeper is skipped if it is down or the user may
+   * not access it.
+   */
   Map<ListedGroup, GroupStore> listAll(ConsoleSession session, Consumer<String> onFailure) {
     Map<ListedGroup, GroupStore> groups = new LinkedHashMap<>();
     GroupStore kafka = new KafkaGroupStore(session.kafka());

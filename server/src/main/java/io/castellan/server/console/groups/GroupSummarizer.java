@@ -47,7 +47,7 @@ final class GroupSummarizer {
     this.onFailure = onFailure;
   }
 
-  /** Returns the rows in the order of the given groups. */
+  /** Returns the groups' summaries, in the order of the given groups. */
   List<GroupSummary> summarize(
       List<ListedGroup> groups, Function<ListedGroup, GroupStore> storeOf) {
     Map<ListedGroup, Row> rows = new LinkedHashMap<>();

@@ -49,7 +49,7 @@ public enum GroupType {
     return label;
   }
 
-  /** Returns whether the members of such a group are known to consume partitions. */
+  /** Returns whether groups of this type are known to consume topic partitions. */
   public boolean consumesPartitions() {
     return this != CONNECT && this != OTHER;
   }

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 final class KafkaGroupStore implements GroupStore {
   private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
-  /** Later versions identify topics by id, which older clusters lack. */
+  /** Later OffsetCommit versions identify topics by id, and older clusters have no topic ids. */
   private static final int LAST_COMMIT_VERSION_WITH_TOPIC_NAMES = 9;
 
   private final KafkaClusterClient kafka;
@@ -130,8 +130,9 @@ final class KafkaGroupStore implements GroupStore {
   }
 
   /**
-   * Finds a group in the list. FindCoordinator would not reveal the group's type, and it creates
-   * the offsets topic, which viewing a page must not do.
+   * Finds a group by listing all groups. FindCoordinator is avoided because it does not return the
+   * group's type. It would also create the offsets topic, and viewing a page must have no side
+   * effects.
    */
   private ListedGroup find(String id) {
     List<String> failures = new ArrayList<>();
@@ -140,7 +141,8 @@ final class KafkaGroupStore implements GroupStore {
         return group;
       }
     }
-    // Any broker checks the ACLs, even if it is not the coordinator.
+    // Describe the group to find out whether an ACL hides it. Any broker checks the ACLs, even if
+    // it is not the coordinator.
     short error =
         kafka
             .sendToAnyBroker(GroupDescribeCalls.of(GroupType.CLASSIC, List.of(id)))
@@ -153,7 +155,8 @@ final class KafkaGroupStore implements GroupStore {
         ? ConsoleException.notFound(
             "Group "
                 + id
-                + " does not exist in Kafka. A group is removed once it has no members and no offsets.")
+                + " does not exist in Kafka. A group is removed once it has no members and no"
+                + " offsets.")
         : ConsoleException.unavailable("Cannot find group " + id + ". " + failures.get(0));
   }
 

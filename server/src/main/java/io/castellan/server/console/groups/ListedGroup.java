@@ -5,14 +5,14 @@ import io.castellan.server.console.common.ConsoleException;
 /**
  * A group as a {@link GroupStore} lists it.
  *
- * @param state empty if only a description reveals it
+ * @param state empty if the listing does not include the state, so that the group must be described
  * @param coordinatorId -1 for a group in ZooKeeper
  */
 record ListedGroup(
     String id, GroupType type, String protocolType, String state, int coordinatorId) {
   static final String EMPTY_STATE = "Empty";
 
-  /** Returns the failure for a change that needs all members to have left. */
+  /** Returns the exception that rejects an operation because the group still has members. */
   ConsoleException stillActive(String attempt) {
     return ConsoleException.conflict(
         "Cannot "

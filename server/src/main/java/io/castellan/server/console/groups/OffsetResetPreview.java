@@ -26,7 +26,10 @@ public record OffsetResetPreview(
     @Description("The value to send to POST /groups/{group}/offsets")
         List<GroupActions.PartitionOffset> offsets) {
 
-  /** Keeps the request that applies the offsets within the limits on a request body. */
+  /**
+   * Limits the partitions in one offset reset, so that the HTTP request that applies it does not
+   * exceed the body limits.
+   */
   private static final int MAX_PARTITIONS = 20_000;
 
   /**
@@ -152,13 +155,17 @@ public record OffsetResetPreview(
     return offset + Math.min(shiftBy, Long.MAX_VALUE - offset);
   }
 
-  /** Fails the whole preview, because a guessed offset would skip or repeat records. */
+  /**
+   * Fails the whole reset preview if an offset lookup failed, because a guessed offset would make
+   * the group skip or repeat records.
+   */
   private static <T> T require(@Nullable T lookupResult, PartitionId id) {
     if (lookupResult == null) {
       throw ConsoleException.unavailable(
           "Cannot look up the offsets of "
               + id
-              + ", because its leader is not available. Try again later, or choose other partitions.");
+              + ", because its leader is not available. Try again later, or choose other"
+              + " partitions.");
     }
     return lookupResult;
   }

@@ -52,7 +52,10 @@ public record OffsetResetRequest(
     return new GroupAddress(group, storage);
   }
 
-  /** Returns the time in the format of a datetime-local field, or null for another target. */
+  /**
+   * Returns the reset time in the format of an HTML datetime-local field, or null if the offsets
+   * are not reset to a time.
+   */
   public @Nullable String timeFieldValue() {
     return to == Target.TIME
         ? LocalDateTime.ofInstant(Instant.ofEpochMilli(timeMs()), ZoneOffset.UTC).toString()

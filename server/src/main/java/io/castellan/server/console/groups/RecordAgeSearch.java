@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * age of an earlier record that has a later timestamp.
  */
 final class RecordAgeSearch {
-  /** More lookups than any search needs. */
+  /** An upper bound on the ListOffsets lookups of one binary search. No search needs this many. */
   static final int MAX_LOOKUPS = 16;
 
   private static final double RELATIVE_ERROR = 0.01;
@@ -39,7 +39,7 @@ final class RecordAgeSearch {
   }
 
   /**
-   * Narrows the range with the first record at or after {@link #nextTimestamp}.
+   * Narrows the range of possible ages, given the first record at or after {@link #nextTimestamp}.
    *
    * @param foundOffset negative if there is no such record
    */

@@ -18,12 +18,12 @@ import java.util.TreeMap;
 
 /** Reads the timestamp of the next record at an offset with Fetch, which needs Read permission. */
 final class RecordTimestampReader {
-  /** The result for a partition in which only transaction markers follow the offset. */
+  /** Returned instead of a timestamp if only transaction markers follow the requested offset. */
   static final long NO_RECORD = Long.MAX_VALUE;
 
   /**
-   * A broker exceeds these sizes only for the first batch of a response, so partitions with large
-   * batches take one round each.
+   * The Fetch size limits. A broker exceeds them only for the first batch of a response, so each
+   * partition with a larger batch needs a Fetch of its own.
    */
   private static final int PARTITION_BYTES = 20 << 10;
 
@@ -31,7 +31,7 @@ final class RecordTimestampReader {
   private static final int MAX_ROUNDS = 12;
   private static final int MAX_DECOMPRESSED_BYTES = 16 << 20;
 
-  /** Later versions identify topics by id, which older clusters lack. */
+  /** Later Fetch versions identify topics by id, and older clusters have no topic ids. */
   private static final int LAST_VERSION_WITH_TOPIC_NAMES = 12;
 
   private RecordTimestampReader() {}
@@ -39,8 +39,8 @@ final class RecordTimestampReader {
   /**
    * The outcome of one Fetch for one partition.
    *
-   * @param timestamp negative if the response has no timestamp for the partition
-   * @param nextOffset where to continue in that case, or negative to give up
+   * @param timestamp the record's timestamp, or negative if the response has none for the partition
+   * @param nextOffset the offset to fetch next if no timestamp was found, or negative to give up
    */
   private record Outcome(PartitionId partition, long timestamp, long nextOffset) {}
 

@@ -78,7 +78,10 @@ record TimeLag(long millis, boolean estimated) {
         .topics();
   }
 
-  /** Runs all searches side by side, with one request to each leader in a round. */
+  /**
+   * Estimates the time lag of all partitions together. Each round of the binary searches sends one
+   * ListOffsets request to each leader.
+   */
   private static Map<PartitionId, TimeLag> estimate(
       KafkaClusterClient kafka,
       Map<PartitionId, Integer> leaders,

@@ -14,7 +14,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The partitions and end offsets of the topics that one request needs, each fetched once. */
+/**
+ * Caches topic metadata and end offsets during one console request, so that each topic is fetched
+ * only once.
+ */
 final class TopicEndOffsets {
   private final KafkaClusterClient kafka;
   private final Consumer<String> onFailure;

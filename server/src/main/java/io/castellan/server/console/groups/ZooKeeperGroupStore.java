@@ -75,7 +75,7 @@ final class ZooKeeperGroupStore implements GroupStore {
 
     Map<String, GroupDescription> descriptions = new HashMap<>();
     for (ListedGroup group : groups) {
-      // An owner is a consumer id followed by a hyphen and a thread number.
+      // An owner znode holds a consumer id followed by a hyphen and a thread number.
       Map<String, List<PartitionId>> owned = new HashMap<>();
       owners
           .getOrDefault(group.id(), Map.of())
@@ -158,13 +158,14 @@ final class ZooKeeperGroupStore implements GroupStore {
 
   @Override
   public Snapshot load(String id) {
-    // A slash would make the id name a znode inside another group.
+    // An id with a slash would refer to a znode inside another group.
     if (id.isEmpty() || id.contains("/") || zooKeeper.getData(root + "/" + id) == null) {
       throw ConsoleException.notFound(
           "Group " + id + " does not exist under " + root + " in ZooKeeper.");
     }
     ListedGroup group = listed(id);
-    zooKeeper.getData(path(group, "ids")); // Throws if an ACL would hide the members.
+    // Throws if an ACL denies reading the ids znode, which lists the members.
+    zooKeeper.getData(path(group, "ids"));
     List<ListedGroup> groups = List.of(group);
     return new Snapshot(
         group,

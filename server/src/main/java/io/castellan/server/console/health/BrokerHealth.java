@@ -33,7 +33,9 @@ public record BrokerHealth(
   public record LogDir(
       String path, boolean online, @Nullable Long totalBytes, @Nullable Long usableBytes) {
 
-    /** Returns how much of the volume is not usable, or null if that is not known. */
+    /**
+     * Returns the percentage of the volume that is in use or reserved, or null if it is not known.
+     */
     public @Nullable Integer usedPercent() {
       return totalBytes == null || usableBytes == null || totalBytes <= 0
           ? null

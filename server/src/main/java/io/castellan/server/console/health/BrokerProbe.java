@@ -17,12 +17,18 @@ import java.util.concurrent.TimeUnit;
  * topics: it is cheap, it reports the disks, and even a refusal shows that the broker is reachable.
  */
 final class BrokerProbe {
-  /** Longer than the connect timeout, whose message is more precise. */
+  /**
+   * Longer than the connect timeout, so that a failed connection is reported with its own, more
+   * precise error message.
+   */
   static final int TIMEOUT_SECONDS = 4;
 
   private BrokerProbe() {}
 
-  /** Probes the registered brokers in parallel, and adds those that are down. */
+  /**
+   * Probes the registered brokers in parallel. The result also lists unregistered brokers that have
+   * replicas, as down.
+   */
   static List<BrokerHealth> probeAll(KafkaClusterClient kafka, Metadata.Response metadata) {
     KafkaCall<?, List<LogDir>> call =
         KafkaCall.of(new DescribeLogDirs.Request(List.of()), DescribeLogDirs.Response.class)
@@ -44,7 +50,10 @@ final class BrokerProbe {
     return BrokerHealth.of(metadata, logDirs, failures);
   }
 
-  /** Fails a request long before the client's timeout, so that a frozen broker delays little. */
+  /**
+   * Applies a timeout that is much shorter than the client's own, so that an unresponsive broker
+   * causes only a short delay.
+   */
   static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> request) {
     CompletableFuture<T> limited = request.copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     return limited.exceptionallyCompose(

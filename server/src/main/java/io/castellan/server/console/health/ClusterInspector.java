@@ -38,7 +38,10 @@ public final class ClusterInspector implements AutoCloseable {
   private final HangingTransactionFinder transactions = new HangingTransactionFinder();
   private final MetadataQuorumProbe quorumProbe = new MetadataQuorumProbe();
 
-  /** The user's permission when a broker last reported it. It still applies while none responds. */
+  /**
+   * Whether the user has Describe permission on the cluster, as last reported by a broker. The
+   * value is kept while no broker responds.
+   */
   private volatile boolean mayDescribeCluster;
 
   /** Creates an inspector. It connects to nothing until the first snapshot. */

@@ -40,7 +40,8 @@ public record ClusterSnapshot(
     public String bootstrapServer() {
       for (BrokerHealth broker : brokers) {
         String address = broker.address();
-        // A broker can advertise any text, so only what needs no quoting is used.
+        // A broker can advertise any text as its address, so skip addresses that would need shell
+        // quoting.
         if (broker.status() == BrokerHealth.Status.UP
             && address != null
             && address.matches("[\\w.:\\[\\]-]+")) {
@@ -51,7 +52,10 @@ public record ClusterSnapshot(
     }
   }
 
-  /** Returns whether the absence of a problem of this kind shows that it has ended. */
+  /**
+   * Returns whether all checks for this kind of problem ran. Only then does a problem's absence
+   * mean that it is resolved.
+   */
   public boolean isChecked(ProblemKind kind) {
     return skipped.stream().noneMatch(check -> check.kinds().contains(kind));
   }

@@ -18,13 +18,16 @@ public record EnsembleHealth(
     boolean hasQuorum,
     @Description("Empty for a KRaft quorum that has no leader") List<Member> members) {
 
-  /** A voter that the leader has not heard from for this long is down. It fetches every second. */
+  /**
+   * A voter counts as down if it has not fetched from the leader for this long. A healthy voter
+   * fetches every second.
+   */
   private static final long VOTER_SILENCE_MS = 15_000;
 
   static final EnsembleHealth KRAFT_WITHOUT_LEADER =
       new EnsembleHealth(Type.KRAFT, false, List.of());
 
-  /** How the ensemble is described: by ZooKeeper's commands, or by DescribeQuorum. */
+  /** Whether the servers form a ZooKeeper ensemble or a KRaft quorum. */
   public enum Type {
     ZOOKEEPER,
     KRAFT
@@ -62,7 +65,8 @@ public record EnsembleHealth(
             node.nodeId(), new HostPort(listener.host(), listener.port()).toString());
       }
     }
-    // The leader reports its current time as its own timestamp, so no other clock is involved.
+    // The leader's own lastFetchTimestamp is its current time, so all voters are compared on the
+    // leader's clock.
     long leaderTimeMs =
         quorum.currentVoters().stream()
             .mapToLong(DescribeQuorum.Response.ReplicaState::lastFetchTimestamp)

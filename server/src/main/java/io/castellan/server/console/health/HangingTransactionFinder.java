@@ -33,20 +33,27 @@ import org.jspecify.annotations.Nullable;
 final class HangingTransactionFinder {
   private static final long CACHE_MS = 60_000;
 
-  /** For a failure or a finding, so that the page soon shows the effect of an operator's fix. */
+  /**
+   * The cache lifetime after a search that failed or found a hanging transaction. It is short, so
+   * that the page soon reflects an operator's fix.
+   */
   private static final long SHORT_CACHE_MS = 10_000;
 
-  /** The default of {@code transaction.max.timeout.ms}, and of the tool. */
+  /**
+   * The default of {@code transaction.max.timeout.ms}, which {@code kafka-transactions.sh
+   * find-hanging} also assumes.
+   */
   private static final long DEFAULT_MAX_TIMEOUT_MS = 900_000;
 
   private static final int MAX_PARTITIONS = 500;
   private static final int MAX_CANDIDATES = 1_000;
 
   /**
-   * The outcome of one search.
+   * The outcome of one search for hanging transactions.
    *
    * @param gap why the search was incomplete, or null
-   * @param failed whether the gap is temporary and may hide any transaction
+   * @param failed whether a temporary failure occurred, so that any hanging transaction may have
+   *     been missed
    */
   private record Result(
       List<HangingTransaction> found, @Nullable String gap, boolean failed, long expiresAtMs) {}
@@ -65,7 +72,8 @@ final class HangingTransactionFinder {
       List<SkippedCheck> skipped) {
     Result result = cached;
     if (reachable.isEmpty() || reachable.size() < metadata.brokers().size()) {
-      // The coordinator of an open transaction may be the broker that does not respond.
+      // The search needs every broker, because an unresponsive broker may be the coordinator of an
+      // open transaction.
       result = new Result(result.found(), "This needs a response from every broker.", true, 0);
     } else if (Clock.SYSTEM.monotonicMs() >= result.expiresAtMs()) {
       result = search(kafka, metadata, reachable);
@@ -113,7 +121,8 @@ final class HangingTransactionFinder {
    */
   private static Map<Integer, List<PartitionId>> withOpenTransactions(
       KafkaClusterClient kafka, Metadata.Response metadata, Consumer<String> onGap) {
-    // In this order, records that arrive in between do not look like an open transaction.
+    // Fetch the high watermarks before the last stable offsets, so that records produced in between
+    // do not look like an open transaction.
     Map<PartitionId, Long> highWatermarks =
         PartitionOffsetLookup.fetch(
             kafka, metadata.topics(), PartitionOffsetLookup.LATEST, HangingTransactionFinder::fail);
@@ -156,7 +165,8 @@ final class HangingTransactionFinder {
         }
       }
     } catch (ConsoleException notPermitted) {
-      // Reading a broker's config needs DescribeConfigs permission, which the search does not.
+      // Use the default timeout. The user may lack DescribeConfigs permission and still search for
+      // hanging transactions.
     }
     return DEFAULT_MAX_TIMEOUT_MS;
   }

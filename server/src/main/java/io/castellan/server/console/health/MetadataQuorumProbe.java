@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** Describes the metadata quorum of a KRaft or KRaft-style cluster. Thread-safe. */
 final class MetadataQuorumProbe {
   /**
-   * Without a leader, an Apache broker holds the request, and with it the user's other requests on
-   * that connection. It is therefore not repeated at each refresh.
+   * How long to wait before sending DescribeQuorum again after a timeout. While the quorum has no
+   * leader, an Apache Kafka broker does not respond to DescribeQuorum, which blocks the user's
+   * other requests on the same connection.
    */
   private static final long RETRY_AFTER_TIMEOUT_MS = 45_000;
 
@@ -64,7 +65,10 @@ final class MetadataQuorumProbe {
         : EnsembleHealth.of(quorum, response.nodes());
   }
 
-  /** Throws a {@link ConsoleException} for any other error. */
+  /**
+   * Returns whether the error code means that the quorum has no leader. Any other error is thrown
+   * as a {@link ConsoleException}.
+   */
   private static boolean meansNoLeader(short errorCode, @Nullable String message) {
     ErrorCode error = ErrorCode.forCode(errorCode);
     if (error == ErrorCode.NOT_LEADER_OR_FOLLOWER || error == ErrorCode.REQUEST_TIMED_OUT) {

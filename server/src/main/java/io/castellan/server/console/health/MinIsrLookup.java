@@ -24,7 +24,10 @@ final class MinIsrLookup {
 
   private MinIsrLookup() {}
 
-  /** Returns the value by topic, and adds to {@code skipped} if it is missing for any. */
+  /**
+   * Returns {@code min.insync.replicas} by topic. If it cannot be fetched for some topic, an entry
+   * is added to {@code skipped}.
+   */
   static Map<String, Integer> fetch(
       KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedCheck> skipped) {
     List<DescribeConfigs.Request.Resource> resources =

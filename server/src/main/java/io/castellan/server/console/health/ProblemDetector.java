@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the problems in a snapshot of a cluster. It does no I/O and reads no clock. */
 public final class ProblemDetector {
-  /** The usage of a log directory's volume from which it is a warning. */
+  /** The disk usage, in percent, at which a log directory is reported with a warning. */
   public static final int DISK_WARNING_PERCENT = 85;
 
-  /** The usage of a log directory's volume from which it is critical. */
+  /** The disk usage, in percent, at which a log directory is reported as critical. */
   public static final int DISK_CRITICAL_PERCENT = 95;
 
   private static final int MAX_LINKS = 8;
@@ -318,7 +318,10 @@ public final class ProblemDetector {
     }
   }
 
-  /** The partitions that have one problem, and the brokers whose replicas they lack. */
+  /**
+   * The partitions that share a problem, such as being under-replicated, and the brokers that host
+   * their missing replicas.
+   */
   private static final class AffectedPartitions {
     private final Map<String, Integer> countByTopic = new TreeMap<>();
     private final SortedSet<Integer> brokers = new TreeSet<>();

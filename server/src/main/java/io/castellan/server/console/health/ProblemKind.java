@@ -25,7 +25,7 @@ public enum ProblemKind {
     this.label = label;
   }
 
-  /** Returns the kind in words, for a page. */
+  /** Returns the human-readable name of this kind of problem. */
   public String label() {
     return label;
   }
@@ -35,7 +35,10 @@ public enum ProblemKind {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns whether each problem of this kind concerns one group, which is its subject. */
+  /**
+   * Returns whether a problem of this kind is reported separately for each consumer group, with the
+   * group id as its subject.
+   */
   public boolean isPerGroup() {
     return this == HIGH_LAG || this == GROWING_LAG;
   }

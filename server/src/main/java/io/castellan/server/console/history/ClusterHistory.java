@@ -64,7 +64,8 @@ public final class ClusterHistory implements AutoCloseable {
   }
 
   /**
-   * Starts sampling as soon as the local servers are ready. It ends with the console's event loop.
+   * Starts sampling as soon as the local servers are ready. Sampling stops when the console's event
+   * loop shuts down.
    */
   public static ClusterHistory start(ClusterAccess cluster) {
     ClusterHistory history = new ClusterHistory(cluster);
@@ -80,7 +81,10 @@ public final class ClusterHistory implements AutoCloseable {
     return history;
   }
 
-  /** Takes a sample now if there is none yet, and from now on samples an empty cluster too. */
+  /**
+   * Takes a sample now if there is none yet. From now on, the cluster is sampled even if it has no
+   * topics.
+   */
   public void onConsoleOpened() {
     isConsoleOpened = true;
     if (lastSampleMs == 0) {
@@ -189,7 +193,8 @@ public final class ClusterHistory implements AutoCloseable {
   private void sample(KafkaClientSecurityConfig security, boolean restricted) {
     HistoryStore target = store();
     long nowMs = System.currentTimeMillis();
-    // After a pause, missed samples are due at once. Rates over so short a time would be noise.
+    // After a pause, the scheduler runs all missed samples back to back. Skip them, because rates
+    // over such short intervals would be noise.
     if (target == null || Math.abs(nowMs - lastSampleMs) < config.intervalMs() / 2) {
       return;
     }
@@ -221,7 +226,8 @@ public final class ClusterHistory implements AutoCloseable {
         e instanceof ConsoleException refused
             ? refused.getMessage()
             : "The server's log has the details.";
-    // A server that is not ready, such as one that is shutting down, logs the reason itself.
+    // Do not log the failure while a local server is not ready, for example during shutdown. That
+    // server logs the reason itself.
     if (failure == null && cluster.servers().reasonNotReady() == null) {
       log.warn(
           "Failed to sample the cluster for the console's history reason=[{}]", e.getMessage());

@@ -22,7 +22,10 @@ import java.util.function.Consumer;
 
 /** Takes samples of a cluster with the requests of an admin client. Not thread-safe. */
 final class ClusterSampler {
-  /** Bounds the memory of a series. Kafka allows group ids of 32 KB. */
+  /**
+   * Limits the memory that the name of a lag series takes, because Kafka allows group ids of up to
+   * 32 KB.
+   */
   private static final int MAX_GROUP_ID_LENGTH = 255;
 
   private final KafkaClusterClient kafka;
@@ -30,17 +33,17 @@ final class ClusterSampler {
   private final TrafficTracker traffic;
 
   /**
-   * A sample and the values to store.
+   * A sample of the cluster, and the values to store in the history.
    *
-   * @param values the most important series first
-   * @param mayDescribeCluster whether the sampler's user has that permission
+   * @param values the value of each time series, the most important series first
+   * @param mayDescribeCluster whether the sampling user has Describe permission on the cluster
    */
   record Result(ClusterSample sample, Map<SeriesKey, Float> values, boolean mayDescribeCluster) {}
 
   /**
    * Creates a sampler.
    *
-   * @param restricted whether the cluster may deny the client anything
+   * @param restricted whether the cluster may deny the client's requests for lack of permission
    * @param emptyAtMs a recent time at which the cluster had no topics, or -1
    */
   ClusterSampler(KafkaClusterClient kafka, boolean restricted, long emptyAtMs) {
@@ -80,7 +83,8 @@ final class ClusterSampler {
         total = total.plus(rates.getOrDefault(topic.name(), PartitionProgress.Rate.ZERO));
       }
     }
-    // Without permissions, the topics that the user sees may be a small part of the cluster.
+    // Without Describe permission on the cluster, the user may see only a few of the topics, so the
+    // total rate counts as unknown.
     putRate(values, "", mayDescribeCluster ? total : PartitionProgress.Rate.UNKNOWN);
     putLags(values, lags);
     putTopics(values, rates, sizes);
@@ -177,7 +181,10 @@ final class ClusterSampler {
     put(values, SeriesKey.of(Measure.BYTES_IN, subject), rate.bytes());
   }
 
-  /** Puts NaN too, which reserves the series' place within the limit. */
+  /**
+   * Stores the value even if it is NaN, so that the series keeps its place when the number of
+   * series is limited.
+   */
   private static void put(Map<SeriesKey, Float> values, SeriesKey key, double value) {
     values.put(key, (float) value);
   }

@@ -21,17 +21,18 @@ import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Older history, downsampled into {@link HistoryTier tiers} and bounded by age and size. Any thread
- * may read, and one thread adds.
+ * Stores older history, downsampled into {@link HistoryTier tiers} and bounded by age and size. Any
+ * thread may read, and one thread adds.
  *
- * <p>An entry is a compressed {@link SampleTable} with one block of time of one shard of the
- * series. Series are sharded by subject, so a chart reads few entries, and a deleted topic or group
- * needs no cleanup: it expires with its entries.
+ * <p>The time series are sharded by the topic, broker or group that they measure, so a chart reads
+ * few entries. Each entry is a compressed {@link SampleTable} that holds one shard's samples for
+ * one time interval. A deleted topic or group needs no cleanup, because its data expires with the
+ * entries.
  */
 final class HistoryArchive {
   private static final int SHARDS = 32;
 
-  /** An allowance for the key and the index of an entry. */
+  /** The estimated bytes that an archive entry needs for its key and for the index. */
   private static final int ENTRY_OVERHEAD_BYTES = 256;
 
   private final CopyOnWriteMap entries;
@@ -79,10 +80,11 @@ final class HistoryArchive {
   }
 
   /**
-   * Adds samples to every tier, and drops what has expired or exceeds the size limit. Adding the
-   * same samples again, as after a crash, changes nothing.
+   * Adds samples to every resolution tier, and drops data that has expired or exceeds the size
+   * limit. Adding the same samples again, as after a crash, changes nothing.
    *
-   * @param samples at least one row. No later call may add to the hours that they cover
+   * @param samples at least one row. Later calls must not add new samples for the hours that these
+   *     rows cover
    */
   void add(SampleTable samples, long nowMs, long maxBytes) throws IOException {
     Set<Block> changed = blocksOf(samples);
@@ -126,7 +128,8 @@ final class HistoryArchive {
   }
 
   /**
-   * Returns the share of its tier's retention that a block has used, so that tiers shrink alike.
+   * Returns a block's age as a fraction of its tier's retention. Dropping blocks by this measure
+   * shrinks all tiers proportionally.
    */
   private double relativeAge(Block block, long nowMs) {
     return (nowMs - block.endMs()) / (double) Math.min(retentionMs, block.tier().maxAgeMs);

@@ -71,7 +71,10 @@ public record HistoryChart(
         notice);
   }
 
-  /** Returns the step for a range. Up to an hour, every sample is a point. */
+  /**
+   * Returns the time between chart points for a time range. For ranges of up to an hour, every
+   * sample is a point.
+   */
   static long stepMs(long rangeMs) {
     if (rangeMs <= HOUR_MS) {
       return 1;

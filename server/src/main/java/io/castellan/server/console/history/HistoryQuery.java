@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a request for one chart. Without a topic, group or broker it is the cluster's.
+ * The parameters of a request for one chart. If no topic, group or broker is given, the chart
+ * covers the whole cluster.
  */
 public record HistoryQuery(
     HistoryMetric metric,

@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
 final class HistoryStore implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(HistoryStore.class);
 
-  /** Plain files, which Kafka ignores in a log directory. It would reject a subdirectory. */
+  /**
+   * The history uses plain files, because Kafka ignores unknown files in a log directory but
+   * rejects unknown subdirectories.
+   */
   static final String JOURNAL_FILE = "castellan-history.journal";
 
   static final String ARCHIVE_FILE = "castellan-history.db";
@@ -37,16 +40,24 @@ final class HistoryStore implements AutoCloseable {
   private static final int MIN_VALUES_TO_ARCHIVE = 100_000;
   private static final int MAX_SERIES = 20_000;
 
-  /** Limits the recent samples to about 10 MB, so a shorter interval allows fewer series. */
+  /**
+   * Limits the samples in memory to about 10 MB. With a shorter sampling interval, fewer time
+   * series fit.
+   */
   private static final int MAX_VALUES_PER_HOUR = 2_400_000;
 
   /** How long archived samples stay in memory for {@link #recentLags}. */
   private static final long MAX_TREND_MS = TimeUnit.MINUTES.toMillis(30);
 
-  /** MapDB's header, and the unused end of its last allocation. */
+  /**
+   * The space that a MapDB file needs besides its data: the header and the unused end of the last
+   * allocation.
+   */
   private static final long ARCHIVE_FILE_OVERHEAD_BYTES = 3 << 20;
 
-  /** History leaves the last of a disk to the logs. */
+  /**
+   * The history does not use this last part of the free disk space, which is left for Kafka's logs.
+   */
   private static final long MIN_FREE_DISK_BYTES = 64 << 20;
 
   private final ConsoleHistoryConfig config;
@@ -55,7 +66,7 @@ final class HistoryStore implements AutoCloseable {
   private final HistoryArchive archive;
   private final int maxSeries;
 
-  // The appending thread changes these while it holds this object's monitor.
+  // Only the appending thread changes the following fields, while it holds this object's monitor.
   private SampleTable recent;
   private SampleTable archivedLags = new SampleTable();
   private volatile boolean dropsSeries;
@@ -140,7 +151,8 @@ final class HistoryStore implements AutoCloseable {
         return; // The console is shutting down. The next start finds the samples in the journal.
       }
       log.warn(
-          "Failed to archive the console's history, so its charts will have a gap dir={} reason=[{}]",
+          "Failed to archive the console's history, so its charts will have a gap dir={}"
+              + " reason=[{}]",
           directory,
           e.toString());
     }
@@ -160,7 +172,10 @@ final class HistoryStore implements AutoCloseable {
     }
   }
 
-  /** The archive gets half of the limit, because two copies exist while it is replaced. */
+  /**
+   * Returns the archive's size limit. It is half of the available space, because the old and the
+   * new archive both exist during a rewrite.
+   */
   private long maxArchiveBytes() throws IOException {
     if (journal == null) {
       return Math.min(config.maxBytes(), Runtime.getRuntime().maxMemory() / 8) / 2;
@@ -193,7 +208,8 @@ final class HistoryStore implements AutoCloseable {
   private void onJournalFailure(IOException e) {
     if (!isJournalFailing) {
       log.warn(
-          "Failed to write the console's history, so a restart would lose recent samples dir={} reason=[{}]",
+          "Failed to write the console's history, so a restart would lose recent samples dir={}"
+              + " reason=[{}]",
           directory,
           e.getMessage());
     }
@@ -201,10 +217,11 @@ final class HistoryStore implements AutoCloseable {
   }
 
   /**
-   * Returns the selected series for a range that ends now, sorted by time. The last row is the
-   * latest sample itself, whatever the step.
+   * Returns the selected series for a time range that ends now, sorted by time. The last row is
+   * always the latest sample, which is not downsampled.
    *
-   * @param stepMs a multiple of the step of the tier that covers the range
+   * @param stepMs the time between rows; a multiple of the resolution of the archive tier that
+   *     covers the range
    */
   SampleTable read(List<SeriesSelection> selections, long nowMs, long rangeMs, long stepMs) {
     long fromMs = nowMs - Math.min(rangeMs, config.retentionMs());

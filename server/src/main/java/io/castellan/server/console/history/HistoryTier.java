@@ -8,7 +8,7 @@ enum HistoryTier {
   FIVE_MINUTES(Duration.ofMinutes(5), Duration.ofHours(6), Duration.ofDays(2)),
   HALF_HOUR(Duration.ofMinutes(30), Duration.ofDays(1), Duration.ofMillis(Long.MAX_VALUE));
 
-  /** The time between two rows. It divides an hour. */
+  /** The time between two downsampled rows. An hour must be a multiple of it. */
   final long stepMs;
 
   /** The time that one archive entry covers. */
@@ -23,7 +23,10 @@ enum HistoryTier {
     maxAgeMs = maxAge.toMillis();
   }
 
-  /** Returns the finest tier that covers a range which ends now. */
+  /**
+   * Returns the finest resolution tier whose retention covers the last {@code rangeMs}
+   * milliseconds.
+   */
   static HistoryTier covering(long rangeMs) {
     return rangeMs <= RAW.maxAgeMs
         ? RAW

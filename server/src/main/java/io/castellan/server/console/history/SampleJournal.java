@@ -33,9 +33,10 @@ final class SampleJournal implements AutoCloseable {
   }
 
   /**
-   * Opens and locks a journal, and appends its rows to an empty table, up to the first corrupt one.
+   * Opens and locks a journal, and loads its rows into the given empty table. Loading stops at the
+   * first corrupt row.
    *
-   * @throws IOException also if the journal is in use
+   * @throws IOException on an I/O error, or if another console has locked the journal
    */
   static SampleJournal open(Path path, SampleTable table) throws IOException {
     RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
@@ -80,7 +81,10 @@ final class SampleJournal implements AutoCloseable {
     file.setLength(validBytes);
   }
 
-  /** Writes the table's rows that are not in the journal, including those of a failed call. */
+  /**
+   * Appends the table's rows that are not yet in the journal, including rows that an earlier call
+   * failed to write.
+   */
   void catchUp(SampleTable table) throws IOException {
     while (writtenRows < table.rowCount()) {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -94,7 +98,7 @@ final class SampleJournal implements AutoCloseable {
     }
   }
 
-  /** Empties the journal for a new table. */
+  /** Empties the journal, so that it can record a new table of samples. */
   void clear() throws IOException {
     writtenRows = 0;
     validBytes = 0;

@@ -26,7 +26,7 @@ final class SampleTable {
   private final List<Row> rows = new ArrayList<>();
   private long valueCount;
 
-  /** The values of one time. Immutable once it is in a table. */
+  /** The values of all series at one timestamp. A row is immutable once it is in a table. */
   private static final class Row {
     final long timeMs;
     final float[] values;
@@ -57,7 +57,7 @@ final class SampleTable {
     return rows.get(row).timeMs;
   }
 
-  /** Returns a value, or NaN. */
+  /** Returns the value of a series in the given row, or NaN if it was not sampled. */
   float get(int row, SeriesKey key) {
     Integer column = columns.get(key);
     return column == null ? Float.NaN : rows.get(row).get(column);
@@ -107,7 +107,9 @@ final class SampleTable {
     return project(selected, selected.stream().map(key -> new int[] {columnOf(key)}).toList());
   }
 
-  /** Returns a table with one column for each selection. */
+  /**
+   * Returns a table with one column for each selection, which holds the sum of the selected series.
+   */
   SampleTable sum(List<SeriesSelection> selections) {
     List<int[]> sources = new ArrayList<>();
     for (SeriesSelection selection : selections) {
@@ -133,7 +135,10 @@ final class SampleTable {
     return result;
   }
 
-  /** Returns a table, sorted by time, with one row at the start of each step that has samples. */
+  /**
+   * Merges the samples of each {@code stepMs} interval into one row, timestamped at the interval's
+   * start. The result is sorted by time and omits intervals without samples.
+   */
   SampleTable downsample(long stepMs) {
     Map<Long, List<Row>> steps = new TreeMap<>();
     for (Row row : rows) {
@@ -168,7 +173,10 @@ final class SampleTable {
     return count == 0 ? Float.NaN : keys.get(column).downsample(min, (float) (sum / count), max);
   }
 
-  /** Serializes one row. It can be read only after all rows before it. */
+  /**
+   * Serializes one row. Rows must be read back in order, because a row names only the columns that
+   * it adds.
+   */
   void writeRow(int index, DataOutputStream out) throws IOException {
     Row row = rows.get(index);
     out.writeLong(row.timeMs);

@@ -32,7 +32,10 @@ record SeriesKey(Measure measure, String subject, String topic) {
     return new SeriesKey(Measure.LAG, group, topic);
   }
 
-  /** Combines the samples of an interval. A short outage must survive downsampling. */
+  /**
+   * Downsamples an interval to one value. Health series keep their worst value, so that a short
+   * outage stays visible.
+   */
   float downsample(float min, float mean, float max) {
     return switch (measure) {
       case UNDER_REPLICATED_PARTITIONS, OFFLINE_PARTITIONS -> max;

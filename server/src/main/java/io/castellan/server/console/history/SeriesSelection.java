@@ -3,9 +3,9 @@ package io.castellan.server.console.history;
 import java.util.function.Predicate;
 
 /**
- * One line of a chart: the sum of some stored series that have the same subject.
+ * One line of a chart: the sum of stored time series that measure the same topic, broker or group.
  *
- * @param key identifies the sum in the result, and has the subject of the sources
+ * @param key identifies the sum in the result, and has the same subject as the summed series
  */
 record SeriesSelection(String label, SeriesKey key, Predicate<SeriesKey> sources) {
 

@@ -72,8 +72,9 @@ final class TrafficTracker {
   }
 
   /**
-   * Finds where the partitions that the previous sample lacked stood at that time. Starting them at
-   * offset 0 would show a spike for an old partition that has only now become visible.
+   * For each partition that is new since the previous sample, looks up its offset at the time of
+   * that sample. Assuming offset 0 would show a traffic spike for an old partition that has only
+   * now become visible.
    */
   private void trackNewPartitions(
       KafkaClusterClient kafka,

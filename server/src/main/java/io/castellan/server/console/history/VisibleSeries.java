@@ -23,7 +23,10 @@ import java.util.stream.Collectors;
 final class VisibleSeries {
   private static final int MAX_LINES = 6;
 
-  /** How many of the most lagging groups are checked for the viewer's permission. */
+  /**
+   * The viewer's Describe permission is checked for at most this many groups, those with the
+   * largest lag.
+   */
   private static final int MAX_CANDIDATE_GROUPS = 200;
 
   private VisibleSeries() {}
@@ -53,7 +56,7 @@ final class VisibleSeries {
     }
   }
 
-  /** Returns the lines for a query that has passed {@link #authorize}. */
+  /** Returns the chart lines for a query that has passed {@link #authorize}. */
   static List<SeriesSelection> select(
       KafkaClusterClient kafka, HistoryStore store, HistoryQuery query) {
     String topic = Objects.requireNonNullElse(query.topic(), "");
@@ -87,7 +90,10 @@ final class VisibleSeries {
     };
   }
 
-  /** Returns the total over the topics that the viewer may describe, and those that lag most. */
+  /**
+   * Returns the chart lines for a group: its total lag, and its lag in the topics where it lags
+   * most. Only topics that the viewer may describe are included.
+   */
   private static List<SeriesSelection> lagOfGroup(
       KafkaClusterClient kafka, HistoryStore store, String group) {
     Set<String> topics = visibleTopics(kafka);
@@ -107,7 +113,10 @@ final class VisibleSeries {
     return lines;
   }
 
-  /** Returns the groups that lag most in some topics, of those that the viewer may describe. */
+  /**
+   * Returns a chart line for each of the groups with the largest lag in the given topics. Groups
+   * that the viewer may not describe are left out.
+   */
   private static List<SeriesSelection> lagByGroup(
       KafkaClusterClient kafka, HistoryStore store, Set<String> topics) {
     Predicate<SeriesKey> inTopics =

@@ -79,7 +79,10 @@ public record Content(
         : text;
   }
 
-  /** Returns the text, as a dump with positions and ASCII characters if it is hexadecimal. */
+  /**
+   * Returns the content for multi-line display. Binary content becomes a hex dump with byte
+   * positions and an ASCII column.
+   */
   public String block() {
     if (format != ContentView.HEX) {
       return text;

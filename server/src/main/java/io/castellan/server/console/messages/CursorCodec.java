@@ -21,7 +21,7 @@ final class CursorCodec {
   private static final int MAX_STORED_CHARS = 4 << 20;
   private static final String DIGEST_PREFIX = "_";
 
-  /** The cursor of a topic none of whose partitions could be read. */
+  /** The paging cursor that is used when no partition of the topic could be read. */
   private static final String EMPTY = "-";
 
   private final Map<String, String> leastRecentlyUsedFirst = new LinkedHashMap<>(16, 0.75f, true);

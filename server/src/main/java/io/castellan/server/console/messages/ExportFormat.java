@@ -22,14 +22,17 @@ enum ExportFormat {
   private static final String CSV_HEADER =
       "partition,offset,timestamp,key,key_encoding,value,value_encoding,headers,transaction,problem\r\n";
 
-  /** What a spreadsheet may take for a formula, including the full-width forms of the signs. */
+  /**
+   * Matches the start of a cell that a spreadsheet may treat as a formula, including the full-width
+   * forms of =, +, - and the at sign.
+   */
   private static final Pattern FORMULA_START =
       Pattern.compile("[\\t\\r\\n]|[\\s\\p{Z}\\p{Cf}]*+[=+\\-@＝＋－＠]");
 
   /** A key or a value as text, and how to get its bytes back. Both are null for a null field. */
   private record Encoded(@Nullable String text, @Nullable String encoding) {}
 
-  /** Returns what precedes the first record. */
+  /** Returns the header line of an export file, which is empty except for CSV. */
   String fileHeader() {
     return this == CSV ? CSV_HEADER : "";
   }
@@ -81,7 +84,8 @@ enum ExportFormat {
     if (text != null) {
       return new Encoded(text, "utf8");
     }
-    // Base64 can start with a plus sign, which a CSV cell must not.
+    // CSV uses hexadecimal, because Base64 can start with a plus sign, which a spreadsheet treats
+    // as a formula.
     return this == CSV
         ? new Encoded("0x" + HexFormat.of().formatHex(field.bytes()), "hex")
         : new Encoded(Base64.getEncoder().encodeToString(field.bytes()), "base64");

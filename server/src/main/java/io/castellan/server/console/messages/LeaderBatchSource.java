@@ -25,13 +25,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Fetches batches from the partition leaders, without a wait time. Used by one request only. */
 final class LeaderBatchSource implements BatchSource {
-  /** The first version with an isolation level. */
+  /** The first Fetch version that has an isolation level. */
   private static final int MIN_VERSION = 4;
 
-  /** The last version that identifies topics by name. */
+  /** The last Fetch version that identifies topics by name. */
   private static final int MAX_VERSION = 12;
 
-  /** How the client reports a response above its size limit, after closing the connection. */
+  /**
+   * The error text with which the Kafka client reports that it closed the connection because a
+   * response was too large.
+   */
   private static final String OVERSIZED_RESPONSE = "Invalid frame length";
 
   private static final String TOO_LARGE =
@@ -65,7 +68,8 @@ final class LeaderBatchSource implements BatchSource {
 
   @Override
   public Map<Integer, Result> fetch(List<Read> reads, ScanBudget budget) {
-    // The isolation level applies to a whole request, so reads at the other level have to wait.
+    // A Fetch request has one isolation level, so partitions that need the other level wait for a
+    // later request.
     boolean stable = reads.get(0).stable();
     Map<Integer, List<Read>> byLeader = new TreeMap<>();
     for (Read read : reads) {
@@ -78,7 +82,8 @@ final class LeaderBatchSource implements BatchSource {
         }
       }
     }
-    // Each broker may exceed its share by one batch, so the copies have a common limit as well.
+    // Each broker may exceed the requested size by one batch, so the bytes copied from all
+    // responses have a shared limit too.
     AtomicLong copyAllowance = new AtomicLong(2L * ScanBudget.FETCH_BYTES);
     Map<Integer, CompletableFuture<Map<Integer, Copy>>> pending = new HashMap<>();
     byLeader.forEach(
@@ -182,8 +187,9 @@ final class LeaderBatchSource implements BatchSource {
       }
       return;
     }
-    // A broker returns at least one batch if it has any (KIP-74). Only an entirely empty response
-    // therefore proves that an empty partition was not left out for its size.
+    // A broker may return no records for a partition because the response is full. But it returns
+    // at least one batch if any partition has data (KIP-74). So a partition is known to have no
+    // more records only if the whole response is empty.
     boolean allEmpty =
         copies.values().stream()
             .allMatch(copy -> copy.records() != null && !copy.records().isReadable());

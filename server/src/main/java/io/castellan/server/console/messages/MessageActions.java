@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Produces a record. */
 final class MessageActions {
-  /** The first version for record batches. */
+  /** The first Produce version that carries record batches. */
   private static final int MIN_VERSION = 3;
 
-  /** The last version that identifies topics by name. */
+  /** The last Produce version that identifies topics by name. */
   private static final int MAX_VERSION = 12;
 
   private static final short ACKS_ALL = -1;
@@ -117,7 +117,8 @@ final class MessageActions {
     return switch (ErrorCode.forCode(result.errorCode())) {
       case MESSAGE_TOO_LARGE -> "the record is larger than the topic's max.message.bytes";
       case REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND ->
-          "not enough replicas confirmed the record. It may still appear, so check before you send it again";
+          "not enough replicas confirmed the record. It may still appear, so check before you send"
+              + " it again";
       default -> result.errorMessage();
     };
   }

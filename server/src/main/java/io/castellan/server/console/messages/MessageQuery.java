@@ -36,12 +36,12 @@ public record MessageQuery(
 
   /** Where reading starts. */
   public enum Start {
-    /** At the end, reading backward. */
+    /** Starts at the end of each partition and reads backward. */
     NEWEST,
     OLDEST,
     OFFSET,
     TIME,
-    /** Like {@link #NEWEST}, but the cursor leads to the records that arrive afterwards. */
+    /** Like {@link #NEWEST}, but the next page holds the records that are produced afterwards. */
     LIVE
   }
 

@@ -28,7 +28,8 @@ public final class MessageRoutes {
             MessagePage.class,
             (session, query) -> MessagePage.fetch(reader, session, query))
         .page("messages/list.jte");
-    // These precede the route for one record, whose path variables would match them too.
+    // The export routes must come before the route for a single record, whose {partition}/{offset}
+    // pattern would match their paths too.
     for (ExportFormat format : ExportFormat.values()) {
       routes.query(
           MESSAGES + "/export/" + format.name().toLowerCase(Locale.ROOT),
@@ -78,7 +79,8 @@ public final class MessageRoutes {
         .confirm(
             input ->
                 input.tombstone()
-                    ? "If the topic is compacted, all earlier records with this key will be deleted."
+                    ? "If the topic is compacted, all earlier records with this key will be"
+                          + " deleted."
                     : null)
         .thenShow(input -> Urls.path("topics", input.topic(), "messages"));
   }

@@ -33,7 +33,10 @@ final class PartitionScan {
   private int maxBuffered;
   private long windowOffsets;
 
-  /** Where the last fetch ended that did not cover its window. The next window starts no lower. */
+  /**
+   * The offset at which a fetch last stopped short of the requested offset window. The next window
+   * does not start below this offset.
+   */
   private long shortFetchEnd;
 
   private int completedFetches;
@@ -52,7 +55,7 @@ final class PartitionScan {
     this.windowOffsets = maxBuffered;
   }
 
-  /** Returns whether the next match of this partition, if there is one, is still unknown. */
+  /** Returns whether another fetch is needed to find this partition's next matching record. */
   boolean needsFetch() {
     return buffer.isEmpty() && from < to && error == null;
   }
@@ -60,7 +63,8 @@ final class PartitionScan {
   BatchSource.Read nextRead(int fairShareBytes) {
     long offset = from;
     if (options.newestFirst()) {
-      // The two sides of the last stable offset need different isolation levels.
+      // A fetch must not cross the last stable offset, because the offsets below and above it are
+      // read with different isolation levels.
       long lowest = to > range.lastStableOffset() ? Math.max(from, range.lastStableOffset()) : from;
       offset = Math.max(lowest, to - windowOffsets);
       offset = to > shortFetchEnd ? Math.max(offset, shortFetchEnd) : offset;
@@ -93,7 +97,8 @@ final class PartitionScan {
       readForward(read, result.batches());
     }
     maxBuffered = Math.min(options.limit(), 2 * maxBuffered);
-    // Moving within a gap does not count, because the next step would start with a small window.
+    // Skipping offsets that hold no records does not count as progress, because the next step of
+    // the scan would start again with a small fetch window.
     return decodedBatches > decodedBefore || from == to;
   }
 
@@ -137,7 +142,10 @@ final class PartitionScan {
     }
   }
 
-  /** Buffers the matches of a batch, and returns false if it may have more. */
+  /**
+   * Buffers the batch's matching records. Returns false if the batch may contain further matches
+   * that were not buffered.
+   */
   private boolean decode(FetchedBatch batch) {
     BatchDecoder.Matches matches = decoder.decode(batch, from, to, maxBuffered - buffer.size());
     buffer.addAll(matches.records());

@@ -15,7 +15,7 @@ final class ScanBudget {
   /** The limit on fetched plus decompressed bytes, for a request and for a single batch. */
   static final int MAX_SCANNED_BYTES = 64 << 20;
 
-  /** The limit on the copies of matching records. */
+  /** The memory limit for the matching records that one request keeps. */
   static final int MAX_RETAINED_BYTES = 4 << 20;
 
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -22,7 +22,7 @@ class EnsembleAddressesTest {
   }
 
   @Test
-  void connectStringStandsInForMembersWithoutUsableAddress() {
+  void connectStringSuppliesAddressesOfMembersWithoutUsableClientAddress() {
     assertEquals(
         "{a:2181=null, a:2182=null}", addresses("server.1=a:1:2\nserver.2=a:3:4", "a:2181,a:2182"));
     assertEquals(

@@ -54,7 +54,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the console's group pages and endpoints, checking the results with Apache's clients. */
 @Timeout(120)
 class GroupRoutesTest {
-  /** In both partitions of topic orders, record n is n hours newer than this. */
+  /**
+   * The timestamp of the first record in both partitions of the topic "orders". Each further record
+   * is one hour newer.
+   */
   private static final long FIRST_TIMESTAMP = System.currentTimeMillis() - hours(20);
 
   private static final int RECORDS_PER_PARTITION = 10;
@@ -208,7 +211,7 @@ class GroupRoutesTest {
   }
 
   @Test
-  void previewComputesEachTargetWithoutChangingOffsets() throws Exception {
+  void offsetResetPreviewComputesNewOffsetsWithoutCommittingThem() throws Exception {
     commit("previewed", "orders", 3, 8);
 
     assertEquals(List.of("0", "0"), preview("previewed", "to=earliest"));
@@ -273,7 +276,7 @@ class GroupRoutesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a/b/reset", "<i>x</i> ?#%2F+é\"", "", ".", "..", "~", "~.", "~a"})
-  void groupWithAnyIdIsLinkedAndDeleted(String id) throws Exception {
+  void groupWithUnusualIdCanBeOpenedAndDeleted(String id) throws Exception {
     commit(id, "orders", 1);
     String url = GroupAddress.of(id, GroupType.CLASSIC).url();
 
@@ -343,7 +346,7 @@ class GroupRoutesTest {
   }
 
   @Test
-  void userWhoMayOnlyDescribeGetsEstimateAndCannotChangeGroup() throws Exception {
+  void describeOnlyUserSeesEstimatedTimeLagAndCannotChangeGroup() throws Exception {
     commit("watched", "orders", 4);
     commit("secret", "orders", 4);
     admin

@@ -28,7 +28,7 @@ class RecordAgeSearchTest {
   }
 
   @Test
-  void recordFromTheFutureHasNoAge() {
+  void recordWithFutureTimestampHasAgeZero() {
     assertEquals(0L, search(new long[] {NOW_MS + 5_000, NOW_MS + 9_000}, 1));
   }
 

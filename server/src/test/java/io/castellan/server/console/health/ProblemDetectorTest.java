@@ -79,7 +79,7 @@ class ProblemDetectorTest {
   }
 
   @Test
-  void affectedTopicsAreLimitedAndTheRestIsCounted() {
+  void problemListsEightAffectedTopicsAndCountsTheRest() {
     for (int i = 0; i < 1_000; i++) {
       addTopic("t" + i, 1, ALL, List.of(1));
     }
@@ -101,7 +101,7 @@ class ProblemDetectorTest {
   }
 
   @Test
-  void severityOfLogDirFollowsItsUsage() {
+  void logDirProblemBecomesMoreSevereAsDiskFills() {
     logDirs.put(1, List.of(new LogDir("/a", true, 100L, 15L), new LogDir("/b", true, 100L, 5L)));
     logDirs.put(2, List.of(new LogDir("/c", false, null, null)));
 
@@ -114,7 +114,7 @@ class ProblemDetectorTest {
   }
 
   @Test
-  void ensembleMembersAreReportedOnlyWhileThereIsAQuorum() {
+  void downEnsembleMemberIsReportedIndividuallyOnlyWhileQuorumExists() {
     ensemble = zooKeeper(true, Role.LEADER, Role.FOLLOWER, Role.UNKNOWN);
     assertEquals(List.of("WARNING ensemble_member_down:3"), findings());
 

@@ -198,7 +198,8 @@ class HistoryRoutesTest {
   }
 
   @Test
-  void firstTopicStartsSamplingWithoutAnyRequest(@TempDir Path other) throws Exception {
+  void creatingFirstTopicStartsSamplingEvenIfConsoleWasNeverOpened(@TempDir Path other)
+      throws Exception {
     Path journal = other.resolve("kafka").resolve(HistoryStore.JOURNAL_FILE);
     try (NodeWithConsole unopened =
             NodeWithConsole.open(other, Map.of("castellan.console.history.interval.ms", "1000"));
@@ -212,7 +213,7 @@ class HistoryRoutesTest {
   }
 
   @Test
-  void chartsAskForCredentialsIfTheConsoleHasNone(@TempDir Path other) throws Exception {
+  void chartNamesConfigToSetWhenConsoleHasNoKafkaCredentials(@TempDir Path other) throws Exception {
     try (NodeWithConsole without = NodeWithConsole.secured(other, Map.of())) {
       without
           .clientOf("admin")
@@ -241,7 +242,10 @@ class HistoryRoutesTest {
     return latest;
   }
 
-  /** Sums a rate over time. The broker count tells real samples from the points that mark gaps. */
+  /**
+   * Integrates a chart's rate over time. Points without a live broker count only mark gaps in the
+   * chart, so they are skipped.
+   */
   private static double integral(String chart) {
     JsonNode rates = superUser.api("/history/" + chart);
     JsonNode isSampled = superUser.api("/history/live_brokers").at("/series/0/values");

@@ -33,7 +33,7 @@ class HistoryStoreTest {
   @TempDir Path directory;
 
   @Test
-  void samplesSurviveRestartsWithoutAnArchiveOnTheFirstDay() {
+  void firstDaySamplesSurviveRestartsWithoutCreatingArchiveFile() {
     for (int hour = 0; hour < 3; hour++) {
       try (HistoryStore store = open()) {
         store.append(START + hour * HOUR, Map.of(RATE, (float) hour));
@@ -128,7 +128,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void failedArchivingKeepsOlderHistoryAndLaterSamples() throws Exception {
+  void olderHistoryAndNewSamplesStayReadableAfterArchiveWriteFails() throws Exception {
     try (HistoryStore store = open()) {
       store.append(START, Map.of(RATE, 1f));
       store.append(START + DAY, Map.of(RATE, 2f));
@@ -194,7 +194,10 @@ class HistoryStoreTest {
     assertEquals(List.of(1f, 1f, Float.NaN, 1f), column(chart, RATE));
   }
 
-  /** Random values do not compress, and a topic per partition gives the most series. */
+  /**
+   * Tests the worst case: random values do not compress, and 1,000 partitions give the most time
+   * series when each is in its own topic.
+   */
   @Test
   @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
   void fifteenDaysOfThousandTopicsStayUnder200Megabytes() throws Exception {
@@ -218,7 +221,8 @@ class HistoryStoreTest {
   }
 
   /**
-   * Skips the samples that downsampling would merge by the end. Every stored row is still filled.
+   * Returns the interval between test samples of the given age. Older samples are further apart,
+   * because downsampling would merge them anyway. Every downsampled row still gets a sample.
    */
   private static long intervalAt(long ageMs) {
     return Math.max(INTERVAL, HistoryTier.covering(ageMs - DAY / 4).stepMs);

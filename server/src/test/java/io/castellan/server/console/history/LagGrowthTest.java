@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests which courses of a group's lag count as growing. */
+/** Tests which sequences of lag samples count as growing lag. */
 class LagGrowthTest {
   @Test
   void lagThatRisesDespiteCommitsIsGrowing() {
@@ -14,7 +14,7 @@ class LagGrowthTest {
   }
 
   @Test
-  void lagThatOnlyFollowsTheCommitIntervalIsNotGrowing() {
+  void lagThatDropsBackAfterEveryCommitIsNotReportedAsGrowing() {
     assertEquals(List.of(), find(1, 500, 2, 400, 3, 600));
   }
 

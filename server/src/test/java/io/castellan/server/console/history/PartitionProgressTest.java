@@ -16,19 +16,19 @@ class PartitionProgressTest {
   }
 
   @Test
-  void bytesAheadOfTheHighWatermarkCountOnce() {
+  void appendedBytesAreNotCountedAgainWhenHighWatermarkAdvances() {
     assertEquals(new Rate(0, 700), partition.advance(1_000, 100, 10_700));
     assertEquals(new Rate(7, 0), partition.advance(2_000, 107, 10_700));
   }
 
   @Test
-  void truncationGivesNoNegativeRate() {
+  void logTruncationReportsZeroTrafficInsteadOfNegativeRate() {
     assertEquals(Rate.ZERO, partition.advance(1_000, 0, 0));
     assertEquals(new Rate(5, 50), partition.advance(2_000, 5, 50));
   }
 
   @Test
-  void recordsAreKnownWithoutSizes() {
+  void recordRateIsReportedWhenLogSizeIsUnknown() {
     assertEquals(
         new Rate(5, Double.NaN), partition.advance(1_000, 105, PartitionProgress.UNKNOWN_SIZE));
   }
