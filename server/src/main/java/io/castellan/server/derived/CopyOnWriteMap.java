@@ -17,11 +17,12 @@ public interface CopyOnWriteMap {
   void read(Consumer<Map<String, byte[]>> reader) throws IOException;
 
   /**
-   * Replaces the contents. Readers see the old contents until this returns. Only one thread at a
-   * time may call this method.
+   * Replaces the contents of the map. Readers see the old contents until this method returns. Only
+   * one thread at a time may call it.
    *
-   * @param writer receives the old contents and the empty map to fill
-   * @throws IOException if the old contents remain, such as on a full disk
+   * @param writer receives the old contents, and an empty map to fill with the new contents
+   * @throws IOException if the new contents cannot be written, such as on a full disk; the map is
+   *     then unchanged
    */
   void replace(BiConsumer<Map<String, byte[]>, Map<String, byte[]>> writer) throws IOException;
 

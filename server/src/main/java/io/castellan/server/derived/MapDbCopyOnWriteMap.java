@@ -32,7 +32,7 @@ public final class MapDbCopyOnWriteMap implements CopyOnWriteMap {
   private final Path file;
   private final Path temporaryFile;
 
-  /** The size and modification time with which the file last passed verification. */
+  /** The file's size and modification time when its checksum was last verified. */
   private String verifiedVersion = "";
 
   /** Creates the map without touching the file. No other process may write to that file. */
@@ -74,7 +74,7 @@ public final class MapDbCopyOnWriteMap implements CopyOnWriteMap {
     }
   }
 
-  /** Returns whether the file exists, after deleting it if it is corrupt. */
+  /** Returns whether the file exists and is intact. A corrupt file is deleted. */
   private synchronized boolean existsIntact() throws IOException {
     if (!Files.exists(file)) {
       return false;
@@ -98,7 +98,7 @@ public final class MapDbCopyOnWriteMap implements CopyOnWriteMap {
     }
   }
 
-  /** Returns the checksum of the next {@code length} bytes, and leaves the file after them. */
+  /** Reads the next {@code length} bytes of the file and returns their checksum. */
   private static int checksum(RandomAccessFile in, long length) throws IOException {
     CRC32C checksum = new CRC32C();
     byte[] buffer = new byte[64 * 1024];

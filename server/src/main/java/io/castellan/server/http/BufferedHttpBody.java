@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BufferedHttpBody implements HttpBodyConsumer {
   /**
-   * The start of each body does not count against the budget, so that stalled uploads cannot block
-   * a login. The listener's connection limit bounds this memory.
+   * The number of bytes of each request body that do not count against the shared memory budget. A
+   * small request, such as a login, thus succeeds even if stalled uploads have used up the budget.
+   * The listener's connection limit bounds this extra memory.
    */
   static final int UNBUDGETED_BYTES = 16 * 1024;
 
@@ -24,7 +25,7 @@ public final class BufferedHttpBody implements HttpBodyConsumer {
   private final Semaphore budget;
   private final Consumer<BufferedHttpBody> onComplete;
 
-  /** Null once the request has ended. */
+  /** The body received so far, or null once the request has ended. */
   private @Nullable ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
   private BufferedHttpBody(

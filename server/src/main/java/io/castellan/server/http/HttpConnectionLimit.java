@@ -16,7 +16,9 @@ final class HttpConnectionLimit {
     this.maxConnections = maxConnections;
   }
 
-  /** Counts a new connection until it closes. */
+  /**
+   * Tracks a new connection until it closes. Closes the oldest connection if the limit is exceeded.
+   */
   synchronized void add(Channel channel) {
     oldestFirst.add(channel);
     channel.closeFuture().addListener(closed -> remove(channel));

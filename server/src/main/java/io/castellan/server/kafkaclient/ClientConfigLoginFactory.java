@@ -21,7 +21,7 @@ public final class ClientConfigLoginFactory {
   private ClientConfigLoginFactory() {}
 
   /**
-   * Creates the login.
+   * Creates the SASL login for a Kafka client config.
    *
    * @return null if the config does not use SASL
    * @throws ConfigException if the config is incomplete; the message names the key

@@ -35,9 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first ZooKeeper session of a node. It waits for the quorum, creates the cluster if it is new,
- * and checks that the cluster is the one that the node's data belongs to. Used by the startup
- * thread.
+ * The ZooKeeper session that a node opens first during startup. It waits for the quorum and
+ * initializes the cluster if the cluster is new. It then checks that the node's data belongs to
+ * this cluster. Used by the startup thread.
  */
 final class ClusterBootstrap implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClusterBootstrap.class);
@@ -53,7 +53,7 @@ final class ClusterBootstrap implements AutoCloseable {
   private volatile CompletableFuture<Boolean> changed = new CompletableFuture<>();
 
   /**
-   * Starts the session.
+   * Opens the ZooKeeper session.
    *
    * @param rejected completes with the reason if the controllers reject this node
    */

@@ -20,7 +20,10 @@ record ClusterIdentity(String clusterId, String metadataId, String voterIds) {
         config.node().isController() ? QuorumVoter.ids(config.voters()).toString() : "");
   }
 
-  /** Returns why a node does not belong to this controller's cluster, or null if it may. */
+  /**
+   * Returns the reason why a node does not belong to this controller's cluster, or null if no
+   * mismatch is found.
+   */
   @Nullable String conflictWith(ClusterIdentity node) {
     if (differ(clusterId, node.clusterId)) {
       return "the node has the cluster id %s, but the controller has %s. Use the same CLUSTER_ID, or the same id in kafka-storage.sh format, for all nodes"

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Secures and introduces this node's connections to controller listeners. Thread-safe. */
+/**
+ * Sets up this node's connections to controller listeners: adds TLS and SASL, and sends the {@link
+ * ControllerHello}. Thread-safe.
+ */
 final class ControllerConnector {
   private static final Logger log = LoggerFactory.getLogger(ControllerConnector.class);
   private static final int MAX_RESPONSE_BYTES = 64 * 1024;
@@ -48,14 +51,18 @@ final class ControllerConnector {
   }
 
   /**
-   * Returns a future that completes with the reason once most controllers reject this node. If only
-   * a minority does, the fault may be theirs.
+   * Returns a future that completes with the reason once a majority of the controllers has rejected
+   * this node. Rejections by a minority are not enough, because those controllers may be the
+   * misconfigured ones.
    */
   CompletableFuture<String> rejectedByMajority() {
     return rejectedByMajority;
   }
 
-  /** Returns the initializer for connections to one service of the controllers. */
+  /**
+   * Returns the channel initializer for outgoing connections to a controller listener. {@code
+   * service} names the protocol that the connections will use.
+   */
   ChannelSecurityInitializer connecting(String service) {
     return new ChannelSecurityInitializer() {
       @Override
@@ -80,8 +87,8 @@ final class ControllerConnector {
   }
 
   /**
-   * Sends the {@link ControllerHello}, and queues the service's writes until it is accepted. Owned
-   * by the connection's event loop.
+   * Sends the {@link ControllerHello}, and queues all other writes until the controller has
+   * accepted the connection. Owned by the connection's event loop.
    */
   private final class HelloSender extends ChannelDuplexHandler {
     private final KafkaFrameDecoder frames = new KafkaFrameDecoder(MAX_RESPONSE_BYTES);
@@ -142,7 +149,7 @@ final class ControllerConnector {
 
     @Override
     public void flush(ChannelHandlerContext context) {
-      // The queued writes are flushed when the hello is accepted.
+      // Do nothing yet. The queued writes are flushed once the controller accepts the connection.
     }
 
     @Override

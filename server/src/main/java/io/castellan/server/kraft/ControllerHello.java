@@ -17,12 +17,15 @@ record ControllerHello(String service, ClusterIdentity identity) {
   static final String DESCRIBE_QUORUM = "DESCRIBE_QUORUM";
   static final String ACCEPTED = "OK";
 
-  /** The first line of the frame. It begins no Kafka request and no ZooKeeper packet. */
+  /**
+   * The first line of the hello frame. No Kafka request or ZooKeeper packet starts with these
+   * bytes.
+   */
   private static final String MAGIC = "castellan-controller/1";
 
   private static final int LINES = 5;
 
-  /** Parses a frame, and returns null if it is not a hello. */
+  /** Parses a frame, or returns null if the frame is not a {@code ControllerHello}. */
   static @Nullable ControllerHello read(ByteBuf frame) {
     String[] lines = frame.toString(StandardCharsets.UTF_8).split("\n", LINES + 1);
     return lines.length < LINES || !lines[0].equals(MAGIC)

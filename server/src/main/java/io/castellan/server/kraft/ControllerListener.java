@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts connections on the controller listeners, and passes each to the service that it asks for
- * once it is authenticated, authorized and known to come from this cluster. Thread-safe.
+ * Accepts connections on the controller listeners. Each peer must be authenticated, be authorized
+ * and belong to this cluster. Its connection is then passed to the handler of the protocol that it
+ * requested. Thread-safe.
  */
 final class ControllerListener {
   private static final Logger log = LoggerFactory.getLogger(ControllerListener.class);
@@ -82,7 +83,8 @@ final class ControllerListener {
       return "the node has not authenticated. Configure the controller listener's security protocol"
           + " and credentials in the same way on all nodes";
     }
-    // A ZooKeeper session can rewrite all metadata, including the ACLs.
+    // Only super users may connect, because a ZooKeeper session can rewrite all metadata, including
+    // the ACLs.
     if (authorizer != null && !authorizer.superUsers().contains(principal.toString())) {
       return principal + " is not authorized. Add it to super.users on the controllers";
     }
@@ -144,7 +146,8 @@ final class ControllerListener {
       Channel channel = context.channel();
       long lifetimeMs = authentication.sessionLifetimeMs();
       if (lifetimeMs > 0) {
-        // ZooKeeper's protocols cannot carry a re-authentication, so the peer must reconnect.
+        // Close the connection when its SASL session expires. ZooKeeper's protocols cannot carry a
+        // re-authentication, so the peer must reconnect.
         Future<?> expiry = closeAfter(channel, lifetimeMs);
         channel.closeFuture().addListener(closed -> expiry.cancel(false));
       }

@@ -59,7 +59,7 @@ class HttpListenerLimitsTest {
   }
 
   @Test
-  void connectionBeyondTheLimitIsServedAndClosesTheOldest() throws Exception {
+  void exceedingConnectionLimitClosesOldestConnectionAndServesNewOne() throws Exception {
     try (Socket oldest = post("/hold", 1)) {
       heldBodies.take();
       try (Socket unused = post("/hold", 1);
@@ -71,7 +71,7 @@ class HttpListenerLimitsTest {
   }
 
   @Test
-  void smallBodyIsAcceptedWhileLargeOnesHoldTheWholeBudget() throws Exception {
+  void smallRequestBodyIsAcceptedWhenLargeBodiesExhaustMemoryBudget() throws Exception {
     try (Socket unused = post("/hold", LARGE_BODY_BYTES)) {
       heldBodies.take();
       assertEquals(0, budget.availablePermits());
@@ -83,7 +83,7 @@ class HttpListenerLimitsTest {
   }
 
   @Test
-  void bodyIsDiscardedAndItsBudgetReturnedWhenTheConnectionCloses() throws Exception {
+  void closingConnectionDiscardsRequestBodyAndReleasesItsMemory() throws Exception {
     try (Socket unused = post("/hold", LARGE_BODY_BYTES)) {
       BufferedHttpBody body = heldBodies.take();
       assertArrayEquals("x".repeat(LARGE_BODY_BYTES).getBytes(US_ASCII), body.bytes());

@@ -2,7 +2,10 @@ package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.Description;
 
-/** How far one request has read. Offsets include transaction markers and compacted gaps. */
+/**
+ * The progress of one request that scans a topic. The counts are offsets, so they include
+ * transaction markers and gaps left by compaction.
+ */
 public record ScanProgress(
     @Description("The offsets that this request has passed") long scanned,
     @Description("The offsets that are left; continue with the cursor until this is 0")

@@ -65,7 +65,10 @@ record ScannedRecord(
 
   record Header(String name, @Nullable Field value) {}
 
-  /** Copies up to {@code maxFieldBytes} each of a record's key, its value and all its headers. */
+  /**
+   * Copies a record. The key, the value and the list of headers are each truncated to {@code
+   * maxFieldBytes}.
+   */
   static ScannedRecord copyOf(
       int partition, Record record, BatchAttributes batch, int maxFieldBytes) {
     List<Header> headers = new ArrayList<>();

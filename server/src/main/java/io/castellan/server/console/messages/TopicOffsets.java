@@ -51,7 +51,8 @@ record TopicOffsets(
                 all.topicAuthorizedOperations());
     List<Metadata.Response.Topic> topics = List.of(selected);
     Set<String> warnings = new LinkedHashSet<>();
-    // Offsets only grow, so this order keeps each at or below the next.
+    // Fetch the log start offset, the last stable offset and the end offset in this order. Offsets
+    // only grow, so the results satisfy start <= stable <= end.
     Map<PartitionId, Long> starts =
         PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, warnings::add);
     Map<PartitionId, Long> stable = lastStableOffsets(kafka, selected, warnings::add);

@@ -15,23 +15,31 @@ import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** Runs the steps of all users' searches, exports and live tails. Thread-safe. */
+/**
+ * Reads topics for the message searches, exports and live tails of all console users. Thread-safe.
+ */
 final class TopicReader {
-  /** Bounds the heap that scans take, and leaves workers for the other pages. */
+  /**
+   * Limits concurrent topic scans, to bound their heap usage and to keep worker threads free for
+   * other console pages.
+   */
   private static final int MAX_CONCURRENT_SCANS = 2;
 
   private static final int MAX_WAIT_SECONDS = 20;
 
-  /** An unfiltered live tail that is more offsets behind than this jumps to the newest records. */
+  /**
+   * If a live tail without a filter lags by more than this many offsets, it skips to the newest
+   * records.
+   */
   private static final int MAX_LIVE_BACKLOG = 1_000;
 
   private final Semaphore scans = new Semaphore(MAX_CONCURRENT_SCANS, true);
   private final CursorCodec cursors = new CursorCodec();
 
   /**
-   * The result of one step.
+   * The result of one request to read a topic.
    *
-   * @param cursor where the next step starts
+   * @param cursor the position at which the next request continues
    */
   record Step(
       TopicScan scan,
@@ -146,7 +154,8 @@ final class TopicReader {
   }
 
   /**
-   * Returns what is left to read. A partition that is not in the cursor starts as the query says.
+   * Returns the offset range that remains to be read in each partition. A partition without a
+   * position in the paging cursor begins at the query's start position.
    */
   private static List<PartitionRange> ranges(
       KafkaClusterClient kafka,
@@ -190,9 +199,12 @@ final class TopicReader {
     return ranges;
   }
 
-  /** Returns the end of each range, with about {@code count} offsets in total. */
+  /**
+   * Shortens each offset range to its newest offsets, so that all ranges together hold about {@code
+   * count} offsets.
+   */
   private static List<PartitionRange> newestOf(List<PartitionRange> ranges, int count) {
-    // At least two, because the last offset may be a transaction marker.
+    // Keep at least two offsets per partition, because the last offset may be a transaction marker.
     long each = Math.max(2, count / ranges.stream().filter(range -> range.size() > 0).count());
     return ranges.stream()
         .map(

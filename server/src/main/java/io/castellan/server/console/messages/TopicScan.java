@@ -9,16 +9,16 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * One bounded step of reading a topic. It merges the partitions by timestamp and keeps the order of
- * offsets within each.
+ * One step of reading a topic, limited by a {@code ScanBudget}. It merges the partitions by
+ * timestamp and keeps the offset order within each partition.
  *
- * <p>The merge needs the next match of every partition. If the budget ends before these are known,
- * the step returns the matches that it has, so the order across partitions is then approximate.
- * Every step advances, and consecutive steps neither skip nor repeat a record.
+ * <p>Merging needs the next matching record of every partition. If the budget runs out first, the
+ * step returns the records found so far, and the order across partitions is only approximate. Every
+ * step makes progress, and consecutive steps neither skip nor repeat a record.
  *
- * @param remaining what the next step must read
+ * @param remaining the offset ranges that the next step must read
  * @param errors why a partition could not be read, by partition
- * @param sawAllPartitions false if the budget ended before every partition was fetched
+ * @param sawAllPartitions false if the budget ran out before every partition was fetched
  */
 record TopicScan(
     List<ScannedRecord> records,
@@ -26,10 +26,16 @@ record TopicScan(
     Map<Integer, String> errors,
     boolean sawAllPartitions) {
 
-  /** A batch of the Java producer's default {@code batch.size} fits twice. */
+  /**
+   * The minimum fetch size per partition, which is twice the Java producer's default {@code
+   * batch.size}.
+   */
   private static final int MIN_FETCH_BYTES = 32 << 10;
 
-  /** Ends a step even if a broker keeps responding without a complete batch. */
+  /**
+   * Stops a scan after this many fetch rounds without progress, in case a broker never returns a
+   * complete batch.
+   */
   private static final int MAX_ROUNDS_WITHOUT_PROGRESS = 200;
 
   static TopicScan run(
@@ -38,7 +44,8 @@ record TopicScan(
     int maxBuffered = (int) Math.min(options.limit(), Math.max(2, 2L * options.limit() / nonEmpty));
     List<PartitionScan> scans =
         ranges.stream()
-            // If not all partitions fit into a step, those that are furthest behind come first.
+            // Read the partitions with the most unread offsets first, because the scan may stop
+            // before it reaches all partitions.
             .sorted(Comparator.comparingLong(PartitionRange::size).reversed())
             .map(range -> new PartitionScan(range, options, budget, maxBuffered))
             .toList();
@@ -89,7 +96,10 @@ record TopicScan(
         waiting.stream().allMatch(scan -> scan.completedFetches() > 0));
   }
 
-  /** Fetches once for the waiting partitions, and returns whether the step has advanced by now. */
+  /**
+   * Sends one round of fetches for the partitions that need more data. Returns whether the scan has
+   * made progress in this round or an earlier one.
+   */
   private static boolean fetchRound(
       BatchSource source, List<PartitionScan> waiting, ScanBudget budget, boolean advancedBefore) {
     waiting.sort(Comparator.comparingInt(PartitionScan::completedFetches));
@@ -105,7 +115,7 @@ record TopicScan(
     return advanced;
   }
 
-  /** Returns the number of offsets that are left in the partitions that can be read. */
+  /** Returns the number of unread offsets, excluding the partitions whose fetch failed. */
   long remainingOffsets() {
     return remaining.stream()
         .filter(range -> !errors.containsKey(range.partition()))

@@ -20,7 +20,10 @@ public record AlertSummary(
     @Description("The oldest first") List<CurrentAlert> current,
     @Description("Needs Describe on the cluster") @Nullable Rules rules) {
 
-  /** An alert. It names no topics, because it was detected with the console's own credentials. */
+  /**
+   * An alert as shown to a user. It omits topic names, because the problem was detected with the
+   * console's credentials and the user may not be allowed to see those topics.
+   */
   public record CurrentAlert(
       String id,
       ProblemKind kind,
@@ -29,7 +32,9 @@ public record AlertSummary(
       @Description("When the problem was first seen, in milliseconds since the epoch")
           long sinceMs) {}
 
-  /** The configured rules and the state of the delivery, without the webhook's URL. */
+  /**
+   * The configured alert rules and the status of webhook delivery. The webhook's URL is omitted.
+   */
   public record Rules(
       List<ProblemKind> kinds,
       List<ConsoleAlertConfig.LagThreshold> lagThresholds,
@@ -39,7 +44,7 @@ public record AlertSummary(
       @Description("Why the latest notification was dropped") @Nullable String deliveryFailure) {}
 
   /**
-   * Returns what a user may see.
+   * Returns the alerts and alert rules that a user is allowed to see.
    *
    * @param snapshot the cluster as that user sees it
    * @param problems the problems in that snapshot

@@ -31,12 +31,15 @@ public record ClusterOverview(
 
   private static final int MAX_PROBLEMS_PER_KIND = 5;
 
-  /** The severity of the worst problem. */
+  /** The overall health of the cluster, which is the severity of its worst problem. */
   public enum Status {
     HEALTHY,
     WARNING,
     CRITICAL,
-    /** No problem was found, but the user may see too little to call the cluster healthy. */
+    /**
+     * No problem was found, but the user may lack the permissions to see the whole cluster, so its
+     * health is unknown.
+     */
     UNKNOWN
   }
 
@@ -100,7 +103,9 @@ public record ClusterOverview(
             : all(kafka.partitions(), "partition") + " in sync.");
   }
 
-  /** Returns a subject with its verb, such as {@code all 3 brokers are}. */
+  /**
+   * Returns the start of a sentence about a number of things, such as {@code all 3 brokers are}.
+   */
   private static String all(int number, String noun) {
     return switch (number) {
       case 1 -> "the " + noun + " is";

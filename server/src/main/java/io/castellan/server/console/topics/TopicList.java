@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record TopicList(ListPage<TopicSummary> topics, List<String> warnings) {
 
-  /** The order of the list. All but {@code NAME} put the largest or worst first. */
+  /**
+   * The sort order of the topic list. Every key except {@code NAME} puts the largest or least
+   * healthy topics first.
+   */
   public enum SortKey {
     NAME,
     PARTITIONS,
@@ -68,7 +71,8 @@ public record TopicList(ListPage<TopicSummary> topics, List<String> warnings) {
             .filter(topic -> name(topic).toLowerCase(Locale.ROOT).contains(text))
             .toList();
 
-    // Sizes and offsets are fetched only for the topics of this page, unless the order needs them.
+    // Sizes and offsets are fetched only for the topics on the requested page. Sorting by size is
+    // the exception: it needs the sizes of all matching topics.
     Set<String> warnings = new LinkedHashSet<>();
     SortKey sort = Objects.requireNonNullElse(input.sort(), SortKey.NAME);
     Map<String, Long> allSizes =

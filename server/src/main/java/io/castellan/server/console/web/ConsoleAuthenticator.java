@@ -106,13 +106,19 @@ public final class ConsoleAuthenticator implements AutoCloseable {
     return anonymous;
   }
 
-  /** Returns the session that a cookie names, or else the anonymous one. */
+  /**
+   * Returns the session with the id from a cookie, or the anonymous session if there is no such
+   * session.
+   */
   ConsoleSession fromCookie(@Nullable String sessionId) {
     ConsoleSession session = sessionId == null ? null : sessions.find("cookie " + sessionId);
     return session == null ? anonymous : session;
   }
 
-  /** Returns the session of an API client's Authorization header, logging in if it is new. */
+  /**
+   * Returns the session for an API client's Authorization header. Logs in with the header's
+   * credentials if no session exists yet.
+   */
   ConsoleSession fromAuthorizationHeader(String header, String client) {
     String key = "header " + header;
     ConsoleSession session = sessions.find(key);
@@ -124,8 +130,10 @@ public final class ConsoleAuthenticator implements AutoCloseable {
   }
 
   /**
-   * A broker keeps a connection open after its password has changed or its token has expired. Any
-   * client that sends the same header shares that connection, so it would otherwise be let in.
+   * Returns whether a broker still accepts the credentials in an Authorization header. They are
+   * rechecked periodically on a new connection, because a broker keeps an existing connection open
+   * after a password change or token expiry. Without this check, the outdated header would keep
+   * working.
    */
   private boolean isStillAccepted(ConsoleSession session, String header) {
     AcceptedLogin last = Objects.requireNonNull(session.lastLogin());
@@ -155,7 +163,7 @@ public final class ConsoleAuthenticator implements AutoCloseable {
           return new Credentials(pair[0], pair[1]);
         }
       } catch (IllegalArgumentException notBase64) {
-        // Reported below, like any other malformed header.
+        // Fall through to the exception below, which covers every malformed header.
       }
     }
     throw ConsoleException.unauthenticated("The Authorization header must be Basic or Bearer.");
@@ -203,7 +211,7 @@ public final class ConsoleAuthenticator implements AutoCloseable {
     }
   }
 
-  /** Returns a session of its own for a visitor of a console that has no login. */
+  /** Creates a private session for one visitor, on a console that requires no login. */
   ConsoleSession newVisitorSession() {
     return new ConsoleSession(
         null,

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a console request through its checks, its session and its route to a response. Thread-safe.
- * It blocks, so it runs on the console's worker threads.
+ * Handles a console request: checks its origin, finds its session, runs its route and sends the
+ * response. Thread-safe. It blocks, so it runs on the console's worker threads.
  */
 public final class ConsoleDispatcher {
   private static final Logger log = LoggerFactory.getLogger(ConsoleDispatcher.class);
@@ -65,8 +65,8 @@ public final class ConsoleDispatcher {
   }
 
   /**
-   * Runs a responder if the request's user has Describe permission on the cluster, and otherwise
-   * refuses the request.
+   * Passes the request to {@code responder} if the user has Describe permission on the cluster.
+   * Otherwise sends an error response.
    */
   public void ifMayDescribeCluster(
       HttpRequestContext http, Consumer<HttpRequestContext> responder) {
@@ -190,7 +190,7 @@ public final class ConsoleDispatcher {
           route.describe(input));
       return message;
     } catch (ConsoleException e) {
-      // The message is not logged, because a broker's error may quote a value that is secret.
+      // The exception's message is not logged, because a broker's error may quote a secret value.
       log.warn(
           "Console action failed user={} client={} httpStatus={} action=[{}]",
           user,
@@ -201,7 +201,10 @@ public final class ConsoleDispatcher {
     }
   }
 
-  /** Responds with a dialog whose form repeats the request, marked as confirmed. */
+  /**
+   * Responds with a confirmation dialog. Submitting the dialog sends the same request again with
+   * the {@code _confirmed} field set.
+   */
   private ConsoleResponse askForConfirmation(
       ConsoleRequest request, ConsoleSession session, String description, String consequences) {
     Map<String, List<String>> fields = new LinkedHashMap<>(request.fields());
@@ -231,7 +234,8 @@ public final class ConsoleDispatcher {
       ConsoleResponse response =
           ConsoleResponse.json(
               failure.status(), ConsoleJson.write(new ErrorResult(failure.getMessage())));
-      // The challenge would make a browser show its own password prompt for a page's chart data.
+      // Omit WWW-Authenticate for browsers. It would open the browser's password prompt when a page
+      // loads chart data from the API.
       return needsLogin && request.http().header("Sec-Fetch-Mode") == null
           ? response.header("WWW-Authenticate", "Basic realm=\"Castellan\", charset=\"UTF-8\"")
           : response;

@@ -12,7 +12,10 @@ import java.io.UncheckedIOException;
 
 /** The JSON mapper of the console's API. It writes exactly the components of a record. */
 public final class ConsoleJson {
-  /** Bounds the tree that a request body expands to, which is many times the size of the body. */
+  /**
+   * The maximum number of JSON tokens in a request body. It bounds the memory of the parsed tree,
+   * which can be many times larger than the body.
+   */
   private static final int MAX_TOKENS = 200_000;
 
   static final ObjectMapper MAPPER =

@@ -42,7 +42,10 @@ final class ConsoleResponse {
     return new ConsoleResponse(status, contentType, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Sends the browser to another page. htmx would otherwise load it into a part of this one. */
+  /**
+   * Redirects the browser to another page. An htmx request gets the HX-Redirect header, because
+   * htmx would load the target of an ordinary redirect into a part of the current page.
+   */
   static ConsoleResponse redirect(ConsoleRequest request, String url) {
     return request.isFromHtmx()
         ? html(200, "").header("HX-Redirect", url)

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The identity and the connections of one console user. Thread-safe.
  *
- * <p>A route's handler receives a view of the session that also knows the current request. Views
- * are not equal to each other, so state that outlives a request belongs in an {@link #attachment}.
+ * <p>For each request, the route's handler receives a new copy of the session that is bound to that
+ * request. The copies are not equal to each other, so store state that outlives a request in an
+ * {@link #attachment}.
  */
 public final class ConsoleSession {
   private final @Nullable String user;
@@ -35,7 +36,7 @@ public final class ConsoleSession {
   /** When, and with which SASL mechanism, a broker last accepted the user's credentials. */
   record AcceptedLogin(String mechanism, long monotonicMs) {}
 
-  /** The state that all views of a session share. */
+  /** The state that is shared by all requests of one console session. */
   private static final class Attachments {
     private final Map<Class<?>, AutoCloseable> byType = new HashMap<>();
     private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
@@ -73,7 +74,10 @@ public final class ConsoleSession {
     this.request = request;
   }
 
-  /** Runs a route's handler with a view of this session for one request. */
+  /**
+   * Runs a route's handler. The handler receives a copy of this session that is bound to the
+   * current request.
+   */
   <I, O> O handle(ConsoleRequest current, RouteHandler<I, O> handler, I input) {
     ConsoleSession view = new ConsoleSession(this, current);
     try {
@@ -102,15 +106,20 @@ public final class ConsoleSession {
     return kafka;
   }
 
-  /** Returns the user's current permissions on the Kafka cluster; all if it restricts nobody. */
+  /**
+   * Returns the user's current permissions on the Kafka cluster. If the cluster does not restrict
+   * access, the user has all permissions.
+   */
   public ClusterPermissions clusterPermissions() {
     return restricted ? ClusterPermissions.fetch(kafka()) : new ClusterPermissions(true, true);
   }
 
   /**
-   * Returns this session's instance of a type, creating it on first use. It is closed with the
-   * session. Visitors without a login share one session until they run a {@link
-   * ActionRoute#sessionOnly} action, which gives them their own.
+   * Returns the object of the given type that is attached to this session, creating it on first
+   * use. The object is closed with the session.
+   *
+   * <p>Visitors who have not logged in share one session. A visitor gets a private session by
+   * running an {@link ActionRoute#sessionOnly} action.
    */
   public <T extends AutoCloseable> T attachment(Class<T> type, Supplier<T> create) {
     synchronized (attachments) {
@@ -122,7 +131,10 @@ public final class ConsoleSession {
     }
   }
 
-  /** Returns whether the console has a ZooKeeper that {@link #zooKeeper} lets this user access. */
+  /**
+   * Returns whether the console is configured with a ZooKeeper address and this user is allowed to
+   * call {@link #zooKeeper}.
+   */
   public boolean mayUseZooKeeper(ClusterAccess cluster) {
     return cluster.config().zooKeeper() != null && (!hasKafka() || clusterPermissions().alter());
   }

@@ -24,7 +24,9 @@ final class OpenApiDocument {
     root.putArray("servers").addObject().put("url", ConsoleRequest.API_PREFIX);
     ObjectNode schemes = root.putObject("components").putObject("securitySchemes");
     ArrayNode security = root.putArray("security");
-    security.addObject(); // A cluster without SASL needs no credentials.
+    // The empty entry makes authentication optional, because a cluster without SASL needs no
+    // credentials.
+    security.addObject();
     for (String scheme : List.of("basic", "bearer")) {
       schemes.putObject(scheme).put("type", "http").put("scheme", scheme);
       security.addObject().putArray(scheme);

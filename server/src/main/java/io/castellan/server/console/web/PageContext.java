@@ -32,7 +32,10 @@ public final class PageContext {
     return session.user();
   }
 
-  /** Returns whether the visitor may see the navigation, which needs a login if there is one. */
+  /**
+   * Returns whether the visitor has logged in or the console requires no login. Only then is the
+   * navigation shown.
+   */
   public boolean isAuthenticated() {
     return session.user() != null || !config.requiresLogin();
   }
@@ -52,7 +55,7 @@ public final class PageContext {
     return config.zooKeeper() != null;
   }
 
-  /** Returns the token that each form must send. */
+  /** Returns the CSRF token that each form must send. */
   public String csrfToken() {
     return session.csrfToken();
   }

@@ -34,7 +34,10 @@ public final class QueryRoute<I extends Record, O extends Record> extends Route<
     return this;
   }
 
-  /** Serves the route only as a page, such as an empty form. */
+  /**
+   * Serves the route only as an HTML page, with no JSON endpoint. An example is a page that shows
+   * an empty form.
+   */
   public QueryRoute<I, O> pageOnly(String templateName) {
     inApi = false;
     return page(templateName);

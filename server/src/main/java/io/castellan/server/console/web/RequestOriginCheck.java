@@ -25,13 +25,14 @@ final class RequestOriginCheck {
           "The console does not serve the host name in this address. Add the name to"
               + " castellan.console.allowed.hosts, or use the IP address.");
     }
-    // A proxy may terminate TLS, so the schemes are not compared.
+    // Compare Origin with Host while ignoring the URL scheme, because a proxy may terminate TLS.
     String origin = request.http().header("Origin");
     String site = request.http().header("Sec-Fetch-Site");
     boolean foreignOrigin =
         origin != null && !origin.replaceFirst("^https?://", "").equalsIgnoreCase(host);
     boolean foreignSite = site != null && !site.equals("same-origin") && !site.equals("none");
-    // Another site may link to a page, but not make the browser load pages in the background.
+    // Allow a user to follow a link from another site, but reject background requests that another
+    // site triggers.
     boolean followsLink =
         request.isRead() && "document".equals(request.http().header("Sec-Fetch-Dest"));
     if (foreignOrigin || (foreignSite && !followsLink)) {
@@ -54,8 +55,9 @@ final class RequestOriginCheck {
   }
 
   /**
-   * Checks a request that changes something. A form must carry the session's token. An API request
-   * must be one that a browser does not send to another site without that site's consent.
+   * Protects a modifying request against cross-site request forgery. A form must carry the
+   * session's CSRF token. An API request must have a JSON body or use DELETE, because browsers send
+   * such requests to another site only after a CORS preflight.
    */
   static void checkAction(ConsoleRequest request, String csrfToken) {
     if (request.isApi()) {

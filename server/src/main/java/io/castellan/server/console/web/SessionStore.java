@@ -29,7 +29,7 @@ final class SessionStore implements AutoCloseable {
 
   private final Clock clock;
 
-  /** In the order of last use. */
+  /** The sessions, with the least recently used first. */
   private final Map<String, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
 
   SessionStore(Clock clock) {
@@ -71,8 +71,8 @@ final class SessionStore implements AutoCloseable {
   }
 
   /**
-   * Removes the least recently used session of the users who have the most, so that a script that
-   * keeps logging in does not log out everyone else.
+   * Evicts the least recently used session of the user who has the most sessions. A script that
+   * keeps logging in therefore does not log out other users.
    */
   private ConsoleSession evict() {
     Map<String, Integer> counts = new HashMap<>();

@@ -28,10 +28,16 @@ public record AclEntry(String scheme, String id, String permissions) {
           Permission.ADMIN);
   private static final int MAX_ENTRIES = 1_000;
 
-  /** A line break, or a comma after the permissions as in zkCli.sh. An X.509 id has commas too. */
+  /**
+   * Matches the separator between ACL entries: a line break, or a comma as in zkCli.sh. The comma
+   * must follow the permission letters, because an X.509 id also contains commas.
+   */
   private static final Pattern SEPARATOR = Pattern.compile("\\R|(?<=:[cdrwa]{1,5}),");
 
-  /** A user name and a Base64 hash that is at least as long as SHA-1's. */
+  /**
+   * Matches the id of a digest ACL entry: a user name, a colon, and a Base64 hash at least as long
+   * as a SHA-1 hash.
+   */
   private static final Pattern DIGEST_ID = Pattern.compile("[^:]*:[A-Za-z0-9+/]{27,}={0,2}");
 
   static AclEntry of(Acl acl) {

@@ -21,7 +21,10 @@ import java.util.function.BiConsumer;
  */
 record CommandOutputs(Map<String, String> byServer, boolean disabled, List<String> warnings) {
 
-  /** Sends a command to the members that serve clients, and warns of the others. */
+  /**
+   * Sends a four-letter word to the ensemble members that are serving clients. Adds a warning for
+   * each other member.
+   */
   static CommandOutputs fetch(
       ZooKeeperClient zooKeeper, List<EnsembleMember> members, String word) {
     List<String> warnings = new ArrayList<>();
@@ -72,8 +75,8 @@ record CommandOutputs(Map<String, String> byServer, boolean disabled, List<Strin
   }
 
   /**
-   * Passes each indented line of an output to a consumer, after the heading that it is under. That
-   * is the format of {@code wchp} and {@code dump}.
+   * Parses the output of {@code wchp} or {@code dump}, which consists of headings followed by
+   * indented lines. Calls the consumer with the heading and the text of each indented line.
    */
   static void forEachIndentedLine(String output, BiConsumer<String, String> consumer) {
     String heading = "";

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 public enum DataEncoding {
   /** UTF-8 text, stored exactly as it is sent. */
   TEXT,
-  /** Text that is stored with LF line endings, whichever the browser sends. */
+  /** Text whose line endings are converted to LF before it is stored. */
   TEXT_LF,
-  /** Text that is stored with CRLF line endings, whichever the browser sends. */
+  /** Text whose line endings are converted to CRLF before it is stored. */
   TEXT_CRLF,
   /** Two hexadecimal digits per byte. White space is ignored. */
   HEX,
@@ -24,7 +24,10 @@ public enum DataEncoding {
 
   private static final int HEX_BYTES_PER_LINE = 16;
 
-  /** Spaces would make a larger form exceed the limit on a request's body. */
+  /**
+   * The largest data that is shown with spaces between the hex bytes. For larger data, the spaces
+   * could push the submitted form over the request size limit.
+   */
   private static final int MAX_SPACED_HEX_BYTES = 64 << 10;
 
   /** Returns the text of UTF-8 data without control characters, or null for any other data. */
@@ -36,8 +39,8 @@ public enum DataEncoding {
   }
 
   /**
-   * Returns the encoding in which data survives a text area. A browser unifies line endings, so
-   * text with mixed ones has to be edited as hex.
+   * Returns an encoding that lets the user edit the data in an HTML text area without corrupting
+   * it. Browsers normalize line endings, so text with mixed line endings must be edited as hex.
    */
   static DataEncoding forEditing(byte[] data) {
     String text = asText(data);

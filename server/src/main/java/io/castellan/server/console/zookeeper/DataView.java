@@ -23,7 +23,10 @@ public record DataView(Format format, List<Format> available, String content, bo
   private static final int MAX_CHARS = 256 << 10;
   private static final int BYTES_PER_LINE = 16;
 
-  /** Indentation grows with the depth, so deeper JSON is shown as text. */
+  /**
+   * JSON that is nested deeper than this is shown as plain text, because indenting it would make
+   * the output too large.
+   */
   private static final int MAX_JSON_DEPTH = 32;
 
   private static final JsonFactory JSON =
@@ -32,7 +35,7 @@ public record DataView(Format format, List<Format> available, String content, bo
               StreamReadConstraints.builder().maxNestingDepth(MAX_JSON_DEPTH).build())
           .build();
 
-  /** A way to show data. */
+  /** A format in which the console displays a znode's data. */
   public enum Format {
     JSON("JSON"),
     TEXT("Text"),
@@ -76,7 +79,10 @@ public record DataView(Format format, List<Format> available, String content, bo
         format, available, truncated ? content.substring(0, MAX_CHARS) : content, truncated);
   }
 
-  /** Returns null unless the text is one JSON object or array. Numbers keep their digits. */
+  /**
+   * Returns the text as indented JSON, or null if it is not a single JSON object or array. Numbers
+   * are copied without rounding.
+   */
   private static @Nullable String indentedJson(String text) {
     StringWriter out = new StringWriter();
     try (JsonParser parser = JSON.createParser(text);
@@ -106,7 +112,10 @@ public record DataView(Format format, List<Format> available, String content, bo
     }
   }
 
-  /** Formats data as {@code hexdump -C} does, stopping soon after the limit. */
+  /**
+   * Formats data as {@code hexdump -C} does. Stops once the output is longer than {@code
+   * MAX_CHARS}.
+   */
   private static String hexDump(byte[] data) {
     HexFormat hex = HexFormat.ofDelimiter(" ");
     StringBuilder dump = new StringBuilder();

@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * The ephemeral znodes and their sessions, from the {@code dump} command.
  *
- * @param disabled whether the command is not whitelisted
+ * @param disabled true if {@code dump} is missing from {@code 4lw.commands.whitelist}
  */
 public record EphemeralList(
     ListPage<Ephemeral> ephemerals, boolean disabled, List<String> warnings) {
@@ -22,7 +22,7 @@ public record EphemeralList(
     List<EnsembleMember> members = zooKeeper.ensembleStatus().members();
     List<EnsembleMember> serving =
         members.stream().filter(member -> member.role().isServing()).toList();
-    // Every server has all ephemeral znodes, so the first output is enough.
+    // Every server knows all ephemeral znodes, so the {@code dump} output of one server is enough.
     CommandOutputs dump =
         CommandOutputs.fetch(
             zooKeeper, serving.isEmpty() ? members : serving.subList(0, 1), "dump");
@@ -40,7 +40,10 @@ public record EphemeralList(
         dump.warnings());
   }
 
-  /** Of all headings in the output, only a session with ephemeral znodes looks like "0x1a:". */
+  /**
+   * Parses the output of {@code dump}. The ephemeral znodes are listed under headings that consist
+   * of a session id, such as "0x1a:". No other heading has that form.
+   */
   static List<Ephemeral> parse(String output) {
     List<Ephemeral> ephemerals = new ArrayList<>();
     CommandOutputs.forEachIndentedLine(

@@ -93,7 +93,10 @@ final class KafkaSecretMasker {
     return key != null && !key.isSensitive();
   }
 
-  /** Refuses data that would replace a secret with its mask. */
+  /**
+   * Rejects data that contains the placeholder for a masked secret, because writing it would
+   * overwrite the real secret.
+   */
   static void requireUnmasked(String path, byte[] data) {
     if (mayHoldSecrets(path) && new String(data, StandardCharsets.UTF_8).contains(MASK)) {
       throw ConsoleException.badRequest(

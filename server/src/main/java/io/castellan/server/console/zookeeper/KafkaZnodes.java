@@ -36,7 +36,10 @@ final class KafkaZnodes {
     this.consoleHasKafka = config.kafka() != null;
   }
 
-  /** Returns whether a znode, or a znode below it, holds the console's Kafka cluster's metadata. */
+  /**
+   * Returns whether a znode or one of its descendants holds metadata of the Kafka cluster that the
+   * console shows.
+   */
   boolean contains(String path) {
     return consoleHasKafka && matchesLayout(path);
   }
@@ -49,7 +52,10 @@ final class KafkaZnodes {
         || (!path.equals("/") && ZnodePaths.isWithin(chroot, path));
   }
 
-  /** Returns the sentences to append to a confirmation; empty if the znode is not Kafka's. */
+  /**
+   * Returns the warning to add to the confirmation dialog before a znode is changed. It is empty
+   * unless Kafka keeps metadata at that path.
+   */
   String warning(String path) {
     if (!matchesLayout(path)) {
       return "";

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The client connections of all servers and their sessions, from the {@code cons} command.
  *
- * @param disabled whether the command is not whitelisted
+ * @param disabled true if {@code cons} is missing from {@code 4lw.commands.whitelist}
  */
 public record SessionList(
     ListPage<Connection> connections, boolean disabled, List<String> warnings) {
@@ -63,7 +63,8 @@ public record SessionList(
         String[] pair = field.split("=", 2);
         fields.put(pair[0], pair[pair.length - 1]);
       }
-      // A connection that is not read from and has no session is sending a four-letter word.
+      // Skip connections that are only running a four-letter word. They have no session id, and
+      // {@code cons} shows that the server has stopped reading from them.
       if (fields.containsKey("sid") || !line.group(2).equals("0")) {
         connections.add(
             new Connection(

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates, changes and deletes znodes. */
 final class ZnodeActions {
-  /** ZooKeeper refuses to delete these, but would let a recursive delete empty them first. */
+  /**
+   * The paths that ZooKeeper refuses to delete. A recursive delete must reject them up front, or it
+   * would remove their children before failing.
+   */
   static final Set<String> RESERVED_PATHS =
       Set.of("/", "/zookeeper", "/zookeeper/config", "/zookeeper/quota");
 
@@ -96,7 +99,8 @@ final class ZnodeActions {
 
   static String setAcl(ZooKeeperClient zooKeeper, AclChange change) {
     GetAcl.Response current = ZnodeDetails.existing(change.path(), zooKeeper.getAcl(change.path()));
-    // Hashes are copied from the ACL that was just read, so that one must be the one replaced.
+    // Masked password hashes are filled in from the ACL that was just read. Use that ACL's version
+    // in place of -1, so that a concurrent ACL change fails this write.
     int aversion = change.aversion() == -1 ? current.stat().aversion() : change.aversion();
     zooKeeper.setAcl(change.path(), AclEntry.parse(change.acl(), current.acl()), aversion);
     return "Set the ACL of " + change.path() + ".";

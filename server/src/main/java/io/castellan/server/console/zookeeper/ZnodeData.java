@@ -16,7 +16,10 @@ public record ZnodeData(
     @Description("Whether secrets were replaced with [hidden]") boolean masked) {
   private static final int MAX_BYTES = 2 << 20;
 
-  /** Reads a znode's data, given its stat, so that oversized data is not even fetched. */
+  /**
+   * Reads a znode's data. Fails without fetching the data if {@code stat} shows that it is too
+   * large.
+   */
   static Versioned read(ZooKeeperClient zooKeeper, String path, Stat stat) {
     if (stat.dataLength() > MAX_BYTES) {
       throw ConsoleException.conflict(
@@ -39,7 +42,10 @@ public record ZnodeData(
         response.stat());
   }
 
-  /** Reads a znode's data in order to edit or save it, which masked data does not allow. */
+  /**
+   * Reads a znode's data for editing or export. Throws a 403 failure if the data holds Kafka
+   * secrets, which the console masks.
+   */
   static Versioned readUnmasked(ZooKeeperClient zooKeeper, String path) {
     Versioned read = read(zooKeeper, path, ZnodeDetails.existing(path, zooKeeper.stat(path)));
     if (read.data().masked()) {
@@ -51,7 +57,10 @@ public record ZnodeData(
     return read;
   }
 
-  /** Data with the stat that was read in the same request, so that the version is the data's. */
+  /**
+   * A znode's data and its stat. Both come from one getData response, so the version matches the
+   * data.
+   */
   record Versioned(ZnodeData data, Stat stat) {}
 
   byte[] bytes() {

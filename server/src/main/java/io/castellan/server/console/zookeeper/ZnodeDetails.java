@@ -31,7 +31,8 @@ public record ZnodeDetails(
     List<String> warnings) {
 
   /**
-   * All names up to the requested page are kept in memory, because ZooKeeper does not sort them.
+   * How far a user can page into a znode's children. ZooKeeper returns the names unsorted, so all
+   * names up to the requested page must be kept in memory.
    */
   private static final int MAX_PAGED_CHILDREN = 50_000;
 
@@ -61,7 +62,8 @@ public record ZnodeDetails(
   static ZnodeDetails fetch(ZooKeeperClient zooKeeper, Selection selection) {
     String path = selection.znode();
     int pageSize = ListPage.of(List.of(), null, selection.pageSize()).pageSize();
-    // The stat is read before the data, so its version is never newer than what the user sees.
+    // Read the stat before the data, so that the displayed version is never newer than the
+    // displayed data.
     GetAcl.Response acl = existing(path, zooKeeper.getAcl(path));
     Stat stat = acl.stat();
     List<String> warnings = new ArrayList<>();
@@ -86,7 +88,10 @@ public record ZnodeDetails(
         warnings);
   }
 
-  /** Returns the response of a read, or throws a 404 failure if there is none. */
+  /**
+   * Returns the response to a ZooKeeper read. Throws a 404 failure if the response is null, which
+   * means that the znode does not exist.
+   */
   static <T> T existing(String path, @Nullable T response) {
     if (response == null) {
       throw ConsoleException.notFound("There is no znode " + path + ".");

@@ -6,7 +6,7 @@ import io.castellan.server.console.client.ZooKeeperClient;
  * The form that edits a znode's data.
  *
  * @param version the version of the data in the form
- * @param canBeText whether the data would survive being edited as text
+ * @param canBeText whether an HTML text area can hold the data without altering it
  */
 public record ZnodeEditForm(
     String path, int version, DataEncoding encoding, String data, boolean canBeText) {

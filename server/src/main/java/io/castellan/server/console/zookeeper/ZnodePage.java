@@ -9,11 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page of a znode. It keeps its navigation if the znode is missing or protected.
+ * The console page that shows a znode. The navigation links are shown even if the znode is missing
+ * or the user may not read it.
  *
  * @param principal the user's ZooKeeper identity, or null
- * @param znode null if there is a problem
- * @param denied whether the problem is a lack of permission
+ * @param znode null if the znode could not be read
+ * @param denied whether the read failed for lack of permission
  */
 public record ZnodePage(
     String path,

@@ -16,7 +16,10 @@ public record ZooKeeperListSearch(
     @Nullable Integer page,
     @Nullable Integer pageSize) {
 
-  /** Returns a test for a substring that ignores case. Everything passes if it is null. */
+  /**
+   * Returns a predicate that matches text containing {@code search}, ignoring case. If {@code
+   * search} is null, all text matches.
+   */
   static Predicate<String> containing(@Nullable String search) {
     if (search == null) {
       return text -> true;
@@ -25,7 +28,7 @@ public record ZooKeeperListSearch(
     return text -> text.toLowerCase(Locale.ROOT).contains(lowerCase);
   }
 
-  /** Returns the requested page of the rows whose text matches. */
+  /** Filters the rows by the search text, sorts them, and returns the requested page. */
   <T> ListPage<T> select(List<T> rows, Function<T, List<String>> texts, Comparator<T> order) {
     Predicate<String> matches = containing(search);
     return ListPage.of(

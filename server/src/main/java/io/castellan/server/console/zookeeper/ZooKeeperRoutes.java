@@ -35,9 +35,9 @@ public final class ZooKeeperRoutes {
   public record Identity(@Nullable String principal) {}
 
   /**
-   * The credentials form.
+   * The input of the form where a user enters ZooKeeper credentials.
    *
-   * @param path the znode to return to
+   * @param path the znode whose page is shown after the form is submitted
    */
   public record ReturnPath(@Nullable String path) {}
 
@@ -68,7 +68,10 @@ public final class ZooKeeperRoutes {
     section.addCredentialRoutes();
   }
 
-  /** Every handler gets its client here, which is where the user's permissions are checked. */
+  /**
+   * Wraps a handler so that it receives the user's ZooKeeper client. Obtaining the client checks
+   * the user's permissions, so every handler uses this wrapper.
+   */
   private <I, O> RouteHandler<I, O> withClient(BiFunction<ZooKeeperClient, I, O> handler) {
     return (session, input) -> handler.apply(session.zooKeeper(cluster), input);
   }
@@ -84,7 +87,8 @@ public final class ZooKeeperRoutes {
         .pageOnly("zookeeper/znode.jte");
     routes.query(
         "/zookeeper/znodes",
-        "Describe a znode and list its children. All ZooKeeper endpoints accept credentials in the header "
+        "Describe a znode and list its children. All ZooKeeper endpoints accept credentials in the"
+            + " header "
             + ZooKeeperCredentials.HEADER
             + ": digest USER:PASSWORD, or sasl USER:PASSWORD",
         ZnodeDetails.Selection.class,
@@ -155,8 +159,8 @@ public final class ZooKeeperRoutes {
         .describedAs(input -> "Replace the ACL of " + input.path())
         .confirm(
             input ->
-                "Clients that the new ACL does not name lose access. Without admin permission in it, you"
-                    + " cannot change it back."
+                "Clients that the new ACL does not name lose access. Without admin permission in"
+                    + " it, you cannot change it back."
                     + kafka.warning(input.path()))
         .thenShow(input -> ZnodePage.url(input.path()));
     routes

@@ -34,8 +34,9 @@ final class InitialTopicCreator {
   }
 
   /**
-   * Returns once the topics for which there are enough brokers exist, so that no client can
-   * auto-create them with the default partition count. The others are created when brokers join.
+   * Creates the initial topics. Waits for each topic that has enough live brokers, so that no
+   * client can auto-create it with the default partition count. The remaining topics are created
+   * later, when more brokers join.
    */
   void createAll(String topics) throws Exception {
     MetadataCache metadata = lifecycle.metadataCache();

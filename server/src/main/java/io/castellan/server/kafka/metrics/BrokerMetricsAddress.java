@@ -11,7 +11,10 @@ public final class BrokerMetricsAddress {
   /** The system property that sets the port. The endpoint is disabled without it. */
   public static final String PORT_PROPERTY = "castellan.metrics.port";
 
-  /** The system property that sets the host name or IP address to bind; by default, all. */
+  /**
+   * The system property that sets the host name or IP address to bind. By default, all interfaces
+   * are bound.
+   */
   public static final String HOST_PROPERTY = "castellan.metrics.host";
 
   private static final int MAX_PORT = 65_535;
@@ -37,7 +40,8 @@ public final class BrokerMetricsAddress {
       throw ConfigException.invalid(
           "-D" + HOST_PROPERTY,
           host,
-          "the host cannot be resolved. Use a host name or IP address of this machine, without a port");
+          "the host cannot be resolved. Use a host name or IP address of this machine, without a"
+              + " port");
     }
     return address;
   }
@@ -49,7 +53,7 @@ public final class BrokerMetricsAddress {
         return port;
       }
     } catch (NumberFormatException notANumber) {
-      // Reported below, like a number that is out of range.
+      // Fall through to the exception below, which also covers a port that is out of range.
     }
     throw ConfigException.invalid(
         "-D" + PORT_PROPERTY,

@@ -26,7 +26,10 @@ public final class LinuxDiskIoMetrics {
     }
   }
 
-  /** Returns the number on the line with this prefix, or -1 if it is not available. */
+  /**
+   * Returns the number on the line of {@code /proc/self/io} that starts with {@code prefix}, or -1
+   * if it is not available.
+   */
   private static long read(String prefix) {
     try {
       for (String line : Files.readAllLines(PROC_IO)) {

@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates a connection as a Kafka listener does, with TLS and with the SaslHandshake and
- * SaslAuthenticate requests, for a port that then carries another protocol. All other frames go to
- * the next handler, which must check {@link #principal}. Owned by the connection's event loop.
+ * Performs Kafka's authentication (TLS, SaslHandshake and SaslAuthenticate) on a connection that
+ * then switches to another protocol. All other frames are passed to the next handler, which must
+ * check {@link #principal}. Owned by the connection's event loop.
  */
 public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(AuthenticationOnlyHandler.class);
@@ -71,7 +71,8 @@ public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapte
   }
 
   /**
-   * Returns the peer's principal, or null if the listener requires authentication that it lacks.
+   * Returns the peer's principal, or null if the peer has not completed the authentication that the
+   * listener requires.
    */
   public @Nullable Principal principal() {
     return authenticator.isComplete() ? authenticator.identity().principal() : null;
@@ -135,8 +136,8 @@ public final class AuthenticationOnlyHandler extends ChannelInboundHandlerAdapte
   private void onAuthenticate(
       ChannelHandlerContext context, RequestHeader header, SaslAuthenticate.Request request) {
     if (tokenWaiting) {
-      // A client must wait for the response. Queuing its further tokens would take unbounded
-      // memory.
+      // The client sent another SASL token without waiting for the previous response. Close the
+      // connection, because queuing tokens would take unbounded memory.
       context.close();
       return;
     }

@@ -27,7 +27,10 @@ public final class RequestMetrics {
   private final ApiKey api;
   private final Requests clients;
 
-  /** The fetches of followers, which long-poll and would distort the latency of consumers. */
+  /**
+   * The metrics of follower fetches. They are kept separately, because followers long-poll and
+   * would distort the fetch latency reported for consumers.
+   */
   private final @Nullable Requests followers;
 
   private final LongAdder successes = new LongAdder();
@@ -70,7 +73,8 @@ public final class RequestMetrics {
 
     @Override
     public void advanceWindow() {
-      // The parts of a combined type are also reported separately, and advance there.
+      // A request type that combines several others must not advance their latency windows. Each of
+      // them is also reported separately and advances its own window.
       if (parts.size() == 1) {
         parts.get(0).micros.advanceWindow();
       }

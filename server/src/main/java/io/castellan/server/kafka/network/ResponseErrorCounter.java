@@ -20,7 +20,10 @@ import java.util.concurrent.atomic.LongAdder;
 final class ResponseErrorCounter {
   private static final Set<String> ERROR_FIELDS = Set.of("errorCode", "partitionErrorCode");
 
-  /** For each record class, the error code fields and the lists that contain further ones. */
+  /**
+   * For each response record class, its error code fields and its list fields whose elements
+   * contain error codes.
+   */
   private static final ClassValue<VersionedField[]> FIELDS =
       new ClassValue<>() {
         @Override

@@ -45,13 +45,17 @@ public final class SocketServerMetrics {
     }
 
     private double openCount() {
-      // Read the closed connections first, so that a concurrent close cannot make this negative.
+      // Read the count of closed connections first, so that a concurrent close cannot make the
+      // difference negative.
       long closedCount = closed.sum();
       return (double) (opened.sum() - closedCount);
     }
   }
 
-  /** The processor and client software that a connection is counted under. */
+  /**
+   * The key by which connections are counted: the network processor, and the client's software name
+   * and version.
+   */
   record CountKey(Processor processor, ClientSoftwareNameAndVersion software) {}
 
   /** The number of open connections of one client software to one listener. */

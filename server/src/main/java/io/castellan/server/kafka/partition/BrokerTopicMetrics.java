@@ -27,7 +27,8 @@ public final class BrokerTopicMetrics {
     FAILED_PRODUCE_REQUESTS(
         "FailedProduceRequestsPerSec",
         "requests",
-        "Appends that failed for invalid records, the producer's state or too few in-sync replicas"),
+        "Appends that failed for invalid records, the producer's state or too few in-sync"
+            + " replicas"),
     PRODUCE_CONVERSIONS(
         "ProduceMessageConversionsPerSec",
         "requests",
@@ -63,7 +64,10 @@ public final class BrokerTopicMetrics {
   private final @Nullable BrokerTopicMetrics totals;
   private final Map<Meter, LongAdder> counts = new EnumMap<>(Meter.class);
 
-  /** Creates the counters of a topic, or with two nulls the broker-wide totals. */
+  /**
+   * Creates the counters of a topic. If both arguments are null, creates the broker-wide totals
+   * instead.
+   */
   BrokerTopicMetrics(@Nullable String topic, @Nullable BrokerTopicMetrics totals) {
     this.topic = topic;
     this.totals = totals;
@@ -84,7 +88,10 @@ public final class BrokerTopicMetrics {
     add(Meter.PRODUCE_CONVERSIONS, convertedRecords);
   }
 
-  /** Counts an append for an internal topic, or for a partition that this broker does not lead. */
+  /**
+   * Counts a produce attempt that was refused because the topic is internal or this broker does not
+   * lead the partition.
+   */
   public void onAppendMisdirected() {
     add(Meter.PRODUCE_REQUESTS, 1);
   }

@@ -69,7 +69,7 @@ class MessageRoutesTest {
   }
 
   @Test
-  void recordsAreBrowsedFromEachStartAndFiltered() throws Exception {
+  void recordsCanBeFilteredAndBrowsedFromNewestOldestOffsetOrTimestamp() throws Exception {
     create("browse", 2);
     for (int i = 0; i < 6; i++) {
       var record = new ProducerRecord<>("browse", i % 2, NOW_MS + i, "Key" + i % 3, "v" + i);
@@ -136,7 +136,8 @@ class MessageRoutesTest {
   }
 
   @Test
-  void abortedAndOpenTransactionsAreHiddenOrLabelled() throws Exception {
+  void recordsOfAbortedAndOpenTransactionsAreHiddenByDefaultAndLabelledWhenShown()
+      throws Exception {
     create("txn", 1);
     try (var transactional = producer(Map.of("transactional.id", "txn"))) {
       transactional.initTransactions();
@@ -164,7 +165,7 @@ class MessageRoutesTest {
   }
 
   @Test
-  void producedRecordReachesTheJavaProducersPartitionUnchanged() throws Exception {
+  void consoleProducesRecordUnchangedToSamePartitionAsJavaProducer() throws Exception {
     create("produce", 7);
     int partition =
         producer.send(new ProducerRecord<>("produce", "clé", "first")).get().partition();
@@ -237,7 +238,8 @@ class MessageRoutesTest {
     assertEquals(
         "partition,offset,timestamp,key,key_encoding,value,value_encoding,headers,transaction,problem\r\n"
             + "0,0,T,\"'=1+1\",\"utf8\",\"0xfb00\",\"hex\",,NONE,\r\n"
-            + "0,1,T,,,\"two\n\"\"lines\"\"\",\"utf8\",,NONE,\r\n",
+            + "0,1,T,,,\"two\n"
+            + "\"\"lines\"\"\",\"utf8\",,NONE,\r\n",
         (first.get("content").asText() + second.get("content").asText())
             .replaceAll("\\d{4}-[^,]+Z", "T"));
     assertEquals(0, second.at("/progress/remaining").asInt());
@@ -272,7 +274,7 @@ class MessageRoutesTest {
   }
 
   @Test
-  void markupStaysText() throws Exception {
+  void htmlInRecordKeyValueAndHeadersIsEscaped() throws Exception {
     create("markup", 1);
     String markup = "\"><img src=x>";
     console
@@ -311,7 +313,7 @@ class MessageRoutesTest {
   }
 
   @Test
-  void invalidInputIsRejectedWithItsName() throws Exception {
+  void errorForInvalidInputNamesTheParameter() throws Exception {
     create("invalid", 1);
     String path = "/topics/invalid/messages";
     for (String query :
@@ -337,7 +339,7 @@ class MessageRoutesTest {
     assertEquals(List.of(), values("invalid", ""));
   }
 
-  /** Follows the cursors to the end. */
+  /** Returns all messages that match a query, by requesting page after page from the API. */
   private static List<JsonNode> messages(String topic, String query) {
     List<JsonNode> messages = new ArrayList<>();
     String cursor = "";

@@ -33,7 +33,7 @@ class TopicScanTest {
   private int fetches;
 
   @Test
-  void stepsReturnEveryRecordOnceDespiteGapsShortFetchesAndExpiredBudgets() {
+  void pagedScanReturnsEveryRecordOnceDespiteOffsetGapsShortFetchesAndTimeouts() {
     Random random = new Random(1);
     Map<Integer, List<Long>> written = new TreeMap<>();
     for (int partition = 0; partition < 4; partition++) {
@@ -118,7 +118,7 @@ class TopicScanTest {
   }
 
   @Test
-  void corruptAndEnormousBatchesAreReportedAndPassed() {
+  void scanReportsCorruptAndOversizedBatchesAndContinuesAfterThem() {
     ByteBuf corrupt = batch(0, 2, new byte[8], Compression.NONE);
     append(0, corrupt.setByte(corrupt.writerIndex() - 2, 1));
     append(0, batch(2, 1, new byte[ScanBudget.MAX_RECORD_BYTES], Compression.ZSTD));
@@ -136,7 +136,7 @@ class TopicScanTest {
   }
 
   @Test
-  void searchStopsAtItsDeadlineAndReportsWhatIsLeft() {
+  void searchStopsAtDeadlineAndReportsNumberOfUnreadOffsets() {
     for (int i = 0; i < 100; i++) {
       append(0, batch(i, 1, new byte[1_000], Compression.NONE));
     }
@@ -178,7 +178,10 @@ class TopicScanTest {
     return records;
   }
 
-  /** Returns about 4 KB for each of the first two partitions, and leaves out the others. */
+  /**
+   * Simulates a size-limited fetch: returns about 4 KB for each of the first two requested
+   * partitions, and nothing for the others.
+   */
   private Map<Integer, BatchSource.Result> fetch(List<BatchSource.Read> reads, ScanBudget budget) {
     fetches++;
     assertTrue(fetches < 100_000, "the scan does not advance");

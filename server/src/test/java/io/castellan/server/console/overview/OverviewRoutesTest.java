@@ -63,7 +63,8 @@ class OverviewRoutesTest {
   @TempDir Path directory;
 
   @Test
-  void newClusterExplainsHowToStartAndStoppedBrokerIsDownUntilItReturns() throws Exception {
+  void overviewShowsBootstrapServersOfNewClusterAndReportsStoppedBrokerUntilRestart()
+      throws Exception {
     try (NodeWithConsole node = NodeWithConsole.open(directory, Map.of());
         Admin admin = node.admin()) {
       ConsoleHttpClient console = node.client();
@@ -223,7 +224,7 @@ class OverviewRoutesTest {
   }
 
   @Test
-  void unreachableKafkaIsAProblemAndAnAlert() throws Exception {
+  void unreachableKafkaIsShownOnOverviewAndSentToAlertWebhook() throws Exception {
     String closedPort = "127.0.0.1:" + FreePorts.free();
     try (WebhookReceiver webhook = new WebhookReceiver();
         ConsoleServer server =
@@ -246,7 +247,10 @@ class OverviewRoutesTest {
     await(() -> problemKinds(console).equals(List.of(kinds)));
   }
 
-  /** Leaves out a filling disk, which depends on the machine. */
+  /**
+   * Returns the kinds of problems that the overview reports. Ignores LOG_DIR_FILLING, which depends
+   * on the test machine's free disk space.
+   */
   private static List<String> problemKinds(ConsoleHttpClient console) {
     return console.api("/overview").get("problems").findValuesAsText("kind").stream()
         .filter(kind -> !kind.equals("LOG_DIR_FILLING"))
@@ -292,7 +296,10 @@ class OverviewRoutesTest {
     admin.createAcls(List.of(acl)).all().get();
   }
 
-  /** Sends a transactional batch with Produce v3, which Apache Kafka's producer never would. */
+  /**
+   * Sends a transactional batch without starting a transaction. The Produce v3 request is built by
+   * hand, because Apache Kafka's producer would never send it.
+   */
   private static void produceOutsideOfAnyTransaction(
       NodeWithConsole node, String topic, long producerId) throws IOException {
     ByteBuffer batch =
@@ -304,9 +311,10 @@ class OverviewRoutesTest {
                 new SimpleRecord(HOUR_AGO_MS, "value".getBytes(UTF_8)))
             .buffer();
     ByteBuffer request = ByteBuffer.allocate(500);
-    request.putShort((short) 0).putShort((short) 3).putInt(1).putShort((short) -1); // The header.
-    request.putShort((short) 1).put((byte) 'x'); // The transactional id.
-    request.putShort((short) -1).putInt(30_000); // acks and the timeout.
+    // Write the request header.
+    request.putShort((short) 0).putShort((short) 3).putInt(1).putShort((short) -1);
+    request.putShort((short) 1).put((byte) 'x'); // Write the transactional id.
+    request.putShort((short) -1).putInt(30_000); // Write the acks and timeout fields.
     request.putInt(1).putShort((short) topic.length()).put(topic.getBytes(UTF_8));
     request.putInt(1).putInt(0).putInt(batch.remaining()).put(batch);
     String[] address = node.bootstrapServers().split(":", 2);

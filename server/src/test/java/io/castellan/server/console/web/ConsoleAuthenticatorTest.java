@@ -73,7 +73,8 @@ class ConsoleAuthenticatorTest {
           .all()
           .get();
     }
-    // The broker loads the new credential shortly after it has acknowledged it.
+    // Wait until the new password works. The broker acknowledges the change shortly before it loads
+    // the new credential.
     ConsoleHttpClient carol = node.client().withBasicAuth("carol", password);
     ConsoleHttpClient.await(() -> carol.get("/api/v1/topics").status() != 401);
   }

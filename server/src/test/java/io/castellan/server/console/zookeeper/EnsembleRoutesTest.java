@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the pages that come from four-letter words, with a console that runs without Kafka. */
+/**
+ * Tests the console pages that show the output of ZooKeeper's four-letter words. The console runs
+ * without Kafka.
+ */
 @Timeout(120)
 class EnsembleRoutesTest {
   @Test

@@ -26,13 +26,13 @@ class ZnodeFormatsTest {
   }
 
   @Test
-  void quotasAndOtherZnodesAreNotMasked() {
+  void quotaConfigsAndNonKafkaZnodesAreNotMasked() {
     assertNull(mask("/config/users/ann", "{'version':1,'config':{'producer_byte_rate':'1.0E7'}}"));
     assertNull(mask("/app/users/ann", "salt=secret"));
   }
 
   @Test
-  void tokensAndUnexpectedDataAreMaskedWhole() {
+  void delegationTokensAndMalformedUserConfigsAreMaskedCompletely() {
     assertEquals("[hidden]", mask("/delegation_token/tokens/abc", "{'version':3,'owner':'ann'}"));
     for (String data :
         List.of(
@@ -45,7 +45,7 @@ class ZnodeFormatsTest {
   }
 
   @Test
-  void textIsEditedAsHexUnlessItSurvivesTextArea() {
+  void dataIsEditedAsHexIfHtmlTextAreaWouldAlterIt() {
     assertEquals(DataEncoding.TEXT_LF, DataEncoding.forEditing("\nä\n".getBytes(UTF_8)));
     assertEquals(DataEncoding.TEXT_CRLF, DataEncoding.forEditing("a\r\nb".getBytes(UTF_8)));
     for (String text : List.of("a\r\nb\n", "a\rb", "a\0")) {
@@ -86,7 +86,10 @@ class ZnodeFormatsTest {
         new ZnodeData(text, DataEncoding.BASE64.encode(text.getBytes(UTF_8)), false), null);
   }
 
-  /** Masks JSON that is written with single quotes. */
+  /**
+   * Masks the secrets in a znode's JSON. The argument and the result use single quotes in place of
+   * double quotes.
+   */
   private static @Nullable String mask(String path, String json) {
     byte[] masked = KafkaSecretMasker.mask(path, json.replace('\'', '"').getBytes(UTF_8));
     return masked == null ? null : new String(masked, UTF_8).replace('"', '\'');

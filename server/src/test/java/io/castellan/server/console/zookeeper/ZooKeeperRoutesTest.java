@@ -75,7 +75,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void markupInNamesAndDataStaysText() throws Exception {
+  void htmlInZnodeNamesAndDataIsEscaped() throws Exception {
     create("/<img src=x>", "<script>alert(1)</script>".getBytes(UTF_8));
     String path = Urls.encode("/<img src=x>");
 
@@ -105,7 +105,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void editIsConfirmedAndConflictsWithConcurrentChange() throws Exception {
+  void znodeEditRequiresConfirmationAndIsRejectedIfVersionIsStale() throws Exception {
     create("/edited", "a\nb".getBytes(UTF_8));
     Map<String, String> form =
         new HashMap<>(
@@ -139,7 +139,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void changeOfKafkaZnodeHasExtraWarning() throws Exception {
+  void changingKafkaMetadataZnodeShowsExtraWarning() throws Exception {
     create("/brokers-of-mine", null);
     String warning = "Kafka keeps its metadata here";
 
@@ -170,7 +170,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void recursiveDeleteLeavesTooLargeOrPartlyProtectedSubtreeWhole() throws Exception {
+  void recursiveDeleteDeletesNothingIfSubtreeIsTooLargeOrPartlyProtected() throws Exception {
     createWithChildren("/large", RecursiveDelete.MAX_ZNODES);
     createWithChildren("/mixed", 3);
     zooKeeper.setACL("/mixed/1", ZooDefs.Ids.CREATOR_ALL_ACL, -1);
@@ -185,7 +185,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void credentialsApplyToOneSessionUntilForgotten() throws Exception {
+  void zooKeeperCredentialsApplyToOneConsoleSessionUntilRemoved() throws Exception {
     create("/private", "only-for-ann".getBytes(UTF_8));
     zooKeeper.setACL("/private", ZooDefs.Ids.CREATOR_ALL_ACL, -1);
     String page = "/zookeeper?path=/private";
@@ -207,7 +207,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void maskedDigestEntryKeepsItsHash() throws Exception {
+  void savingAclWithMaskedDigestEntryPreservesStoredPasswordHash() throws Exception {
     create("/acl", null);
     ConsoleHttpClient ann = apiAs("digest ann:pw");
     ann.api(
@@ -277,7 +277,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void ipAclOfTheConsoleDoesNotApplyToClientBehindProxy() throws Exception {
+  void proxiedUserGainsNoAccessFromAclForConsoleIpAddress() throws Exception {
     create("/by-ip", "local".getBytes(UTF_8));
     create("/by-ip/child", null);
     api.api(
@@ -323,7 +323,7 @@ class ZooKeeperRoutesTest {
   }
 
   @Test
-  void commandThatIsNotWhitelistedNamesTheKey() {
+  void pageNamesWhitelistConfigKeyWhenItsFourLetterWordIsDisabled() {
     for (String page :
         List.of("/zookeeper/sessions", "/zookeeper/watches", "/zookeeper/ephemerals")) {
       browser.get(page).expect(200).expectText("4lw.commands.whitelist");

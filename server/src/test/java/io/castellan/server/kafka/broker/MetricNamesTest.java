@@ -91,7 +91,7 @@ class MetricNamesTest {
   }
 
   @Test
-  void scrapeOfBothServersHasNoDuplicateFamilyOrSeries() {
+  void combinedKafkaAndZooKeeperScrapeHasNoDuplicateMetricFamilyOrSeries() {
     List<String> keys =
         scrape()
             .lines()
@@ -105,7 +105,7 @@ class MetricNamesTest {
   }
 
   @Test
-  void metricReferenceMatchesTheRegistries() throws IOException {
+  void metricsDocumentationMatchesRegisteredMetrics() throws IOException {
     String page =
         MetricReferencePage.render(
             cluster.brokerMetrics().read().join(), cluster.zooKeeperMetrics().read().join());
@@ -120,7 +120,10 @@ class MetricNamesTest {
         List.of(cluster.brokerMetrics(), cluster.zooKeeperMetrics()));
   }
 
-  /** Returns whether the MBean on a line of the list exists with all of its attributes. */
+  /**
+   * Returns whether an MBean is registered with all expected attributes. {@code line} holds the
+   * MBean's name, followed by those attributes.
+   */
   private boolean isRegistered(String line) {
     List<String> words = List.of(line.split(" ", -1));
     try {

@@ -35,7 +35,7 @@ final class MetricReferencePage {
             """);
     Map<String, Set<String>> rowsByMBeanType = new TreeMap<>();
     for (MetricsSnapshot.Family family : broker.families()) {
-      // Client telemetry has no fixed names.
+      // Skip the metrics that clients push as telemetry, because their names are not fixed.
       if (!family.name().startsWith("org_apache_kafka_")) {
         MBeanType type = family.descriptor().mbeanType();
         rowsByMBeanType

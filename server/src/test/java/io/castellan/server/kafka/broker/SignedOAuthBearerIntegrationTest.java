@@ -77,8 +77,8 @@ class SignedOAuthBearerIntegrationTest {
   }
 
   /**
-   * Presents the token in the JAAS option {@code token}. Apache Kafka's own handler needs Jackson
-   * data binding, so the compatibility tests cover it.
+   * A login callback handler that sends the token given in the JAAS option {@code token}. Apache
+   * Kafka's own handler needs Jackson data binding, so it is used only in the compatibility tests.
    */
   public static final class FixedTokenHandler implements AuthenticateCallbackHandler {
     private String token = "";
@@ -123,7 +123,7 @@ class SignedOAuthBearerIntegrationTest {
   }
 
   @Test
-  void logsRejectedUserAndAcceptsRotatedKeyAtFirstAttempt() throws Exception {
+  void brokerLogsUserOfRejectedTokenAndAcceptsNewSigningKeyImmediately() throws Exception {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, brokerConfig());
         LoggerCapture log = new LoggerCapture(SaslAuthenticateHandler.class)) {
       assertEquals(1, countBrokers(broker.bootstrap(), "ann"));

@@ -20,7 +20,10 @@ import java.util.List;
 final class ConnectedClientsReport {
   private static final String KEY = "castellan.connected.clients";
 
-  /** Keeps the value within the 32,767 bytes of a string in the non-flexible versions. */
+  /**
+   * The maximum length of the report. A string in the non-flexible protocol versions holds at most
+   * 32,767 bytes.
+   */
   private static final int MAX_LENGTH = 30_000;
 
   private ConnectedClientsReport() {}

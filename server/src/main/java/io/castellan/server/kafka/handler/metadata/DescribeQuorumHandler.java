@@ -28,7 +28,7 @@ public final class DescribeQuorumHandler
     implements KafkaApiHandler<DescribeQuorum.Request, DescribeQuorum.Response> {
   private static final String METADATA_TOPIC = "__cluster_metadata";
 
-  /** The first version with the voters' addresses. */
+  /** The first DescribeQuorum version whose response includes the voters' addresses. */
   private static final int FIRST_VERSION_WITH_NODES = 2;
 
   private static final List<DescribeQuorum.Request.Topic> METADATA_PARTITION =
@@ -69,7 +69,8 @@ public final class DescribeQuorumHandler
                               ? response(state.get(), withNodes)
                               : errorResponse(
                                   ErrorCode.NOT_LEADER_OR_FOLLOWER,
-                                  "The metadata quorum has no leader that this broker can reach.")));
+                                  "The metadata quorum has no leader that this broker can"
+                                      + " reach.")));
     }
   }
 

@@ -23,7 +23,7 @@ public final class ControllerListenerSecurity {
   private final ListenerSecurityFactory factory;
 
   /**
-   * Creates the setup without loading a key store.
+   * Creates the TLS and SASL setup of the controller listeners. No key store is loaded yet.
    *
    * @param userConfigs returns the config that holds a user's SCRAM credentials
    */
