@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the sections of the web console. That happens at the first request, so that a console
- * nobody opens costs no startup time and little memory. Only the history and the alerts start at
- * once. Thread-safe.
+ * Assembles the sections of the web console at the first request, so that an unused console costs
+ * no startup time and little memory. Only metrics sampling and alert monitoring start immediately.
+ * Thread-safe.
  */
 final class ConsoleApplication implements AutoCloseable {
   private final ClusterAccess cluster;
@@ -40,7 +40,8 @@ final class ConsoleApplication implements AutoCloseable {
         cluster.config().alerts().webhook() == null
             ? null
             : resources.add(AlertMonitor.start(cluster, history));
-    resources.add(history); // Closed first, because its thread evaluates the alerts.
+    // The history closes before the alert monitor, which runs on the history's thread.
+    resources.add(history);
   }
 
   /** Returns the dispatcher for the listener on the given port, creating it on first use. */

@@ -36,7 +36,10 @@ public final class ConsoleServer implements AutoCloseable {
   private static final int WORKER_THREADS = 6;
   private static final int MAX_WAITING_REQUESTS = 64;
 
-  /** The servers in this process need the remaining file descriptors. */
+  /**
+   * Limits console connections, to leave file descriptors for the broker and ZooKeeper in this
+   * process.
+   */
   private static final int MAX_CONNECTIONS = 512;
 
   /** Enough for a znode or a record of 1 MiB, which URL encoding can triple. */
@@ -51,7 +54,10 @@ public final class ConsoleServer implements AutoCloseable {
   private final BoundedWorkerPool workers;
   private final BoundedWorkerPool scrapeWorker;
 
-  /** A request can arrive before the thread that binds the listener has completed this. */
+  /**
+   * The bound HTTP listener. It is a future because a request can arrive before the bind call has
+   * returned.
+   */
   private final CompletableFuture<HttpListener> listener = new CompletableFuture<>();
 
   private ConsoleServer(ConsoleConfig config, LocalServers servers) {
@@ -97,15 +103,17 @@ public final class ConsoleServer implements AutoCloseable {
   private void warnIfExposed() {
     if (config.isOpenToNetworkWithoutLogin()) {
       log.warn(
-          "The console is open to the network without a login, so anyone who reaches it can {} url={}",
+          "The console is open to the network without a login, so anyone who reaches it can {}"
+              + " url={}",
           config.isReadOnly() ? "read all data" : "read, change and delete all data",
           url());
     } else if (config.requiresLogin()
         && config.tls() == null
         && !address().getAddress().isLoopbackAddress()) {
       log.warn(
-          "Console passwords cross the network unencrypted. Set castellan.console.ssl.keystore.location, or"
-              + " use a proxy that terminates TLS url={}",
+          "Console passwords cross the network unencrypted. Set"
+              + " castellan.console.ssl.keystore.location, or use a proxy that terminates TLS"
+              + " url={}",
           url());
     }
   }

@@ -24,7 +24,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Requests the console's pages and API as a browser without JavaScript or a script would. */
+/**
+ * An HTTP client for tests. It requests console pages like a browser without JavaScript, and calls
+ * the JSON API like a script.
+ */
 public final class ConsoleHttpClient {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Pattern CSRF_FIELD = Pattern.compile("name=\"_csrf\" value=\"([^\"]+)\"");

@@ -24,7 +24,10 @@ final class ZooKeeperVariables {
   private static final String PROPERTY_PREFIX = "zookeeper.";
   private static final String DEFAULT_CLIENT_PORT = "2181";
 
-  /** The variables whose names do not spell their key. */
+  /**
+   * The zoo.cfg keys of the environment variables whose key cannot be derived from the variable
+   * name.
+   */
   private static final Map<String, String> IRREGULAR_NAMES =
       Map.ofEntries(
           Map.entry("ZOO_PORT", "clientPort"),
@@ -39,7 +42,10 @@ final class ZooKeeperVariables {
           Map.entry("ZOOKEEPER_SSL_OCPS", "ssl.ocsp"),
           Map.entry("ZOOKEEPER_SSL_QUORUM_OCPS", "ssl.quorum.ocsp"));
 
-  /** The variables that ask for a ZooKeeper server without setting a key directly. */
+  /**
+   * Matches the environment variables that enable the ZooKeeper server but do not map directly to a
+   * zoo.cfg key.
+   */
   private static final Pattern SELECTING =
       Pattern.compile(
           "ZOO_(MY_ID|SERVER_ID|LOG_LEVEL|LOG4J_PROP|ENABLE_.+|TLS_.+|(QUORUM_)?SERVER_USERS)"
@@ -94,7 +100,10 @@ final class ZooKeeperVariables {
         "/opt/zookeeper-3.4.13/conf/" + name);
   }
 
-  /** Returns a variable that asks for a ZooKeeper server, or null if there is none. */
+  /**
+   * Returns the name of an environment variable that enables the ZooKeeper server, or null if none
+   * is set.
+   */
   @Nullable String selectedBy() {
     return selectedBy;
   }
@@ -129,7 +138,10 @@ final class ZooKeeperVariables {
     }
   }
 
-  /** ZooKeeper's keys are in camel case, so a name matches the key that has the same letters. */
+  /**
+   * Returns the zoo.cfg key for an environment variable, or null. Only the letters are compared,
+   * because the keys are in camel case.
+   */
   private @Nullable String keyOf(String name) {
     String irregular = IRREGULAR_NAMES.get(name);
     if (irregular != null) {
@@ -168,7 +180,7 @@ final class ZooKeeperVariables {
       String entry = entries.get(i);
       int equals = entry.indexOf('=');
       if (equals <= 0) {
-        // The entry is not shown, because it may be a part of a password.
+        // The error message omits the entry's text, which may be part of a password.
         throw new ConfigException(
             "%s: entry %d is not in the format key=value. Spaces separate the entries, so a value cannot contain one"
                 .formatted(name, i + 1));
@@ -179,7 +191,8 @@ final class ZooKeeperVariables {
   }
 
   /**
-   * Adds everything else that the server needs, once it is known to run.
+   * Adds the remaining ZooKeeper config, such as the directories, server list and client port.
+   * Called only if this process will run a ZooKeeper server.
    *
    * @param brokerLogDir the first log directory of the broker in this process, or null
    */
@@ -237,7 +250,10 @@ final class ZooKeeperVariables {
     }
   }
 
-  /** A key in zoo.cfg would take precedence over the system property, which a default must not. */
+  /**
+   * Sets a default in zoo.cfg unless the matching system property is set. A zoo.cfg key would
+   * override that property.
+   */
   private void setDefaultProperty(String key, String value) {
     if (!setup.systemProperties().containsKey(PROPERTY_PREFIX + key)) {
       config.setDefault(key, value);
@@ -277,7 +293,8 @@ final class ZooKeeperVariables {
   }
 
   /**
-   * Only the official image's default server line and Bitnami add a plaintext port to a TLS port.
+   * Returns whether the server has a TLS client port and needs no default plaintext port. The
+   * official and Bitnami images keep the plaintext port if no server list is set.
    */
   private boolean isTlsOnly() {
     return config.has("secureClientPort")

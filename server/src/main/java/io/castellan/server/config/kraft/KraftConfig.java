@@ -94,7 +94,8 @@ public record KraftConfig(
     }
     if (!node.voters().isEmpty()) {
       List<Integer> ids = QuorumVoter.ids(node.voters());
-      // New voters could form a majority among themselves and elect a leader that has no metadata.
+      // Reject a changed voter set: the new voters could form a majority and elect a leader that
+      // has no metadata.
       if (!stored.isEmpty() && !QuorumVoter.ids(stored).equals(ids)) {
         throw new ConfigException(
             "%s has the ids %s, but the data in %s belongs to a quorum of %s. Voters cannot be added or removed: restore the key, and add further nodes with process.roles=broker"
@@ -125,8 +126,8 @@ public record KraftConfig(
     if (server.port() != own.port()) {
       return false;
     }
-    // Only a listener on all interfaces rules out another controller with this port on this
-    // machine.
+    // Another address of this machine identifies this controller only if it listens on all
+    // interfaces. Otherwise a second controller could use the same port on that address.
     return server.host().equals(own.host())
         || (node.listeners().bound().stream().allMatch(KraftProperties::isWildcard)
             && isThisMachine(server.host()))
@@ -163,7 +164,7 @@ public record KraftConfig(
     return configured;
   }
 
-  /** Rejects a config with which the controllers are certain to refuse this node. */
+  /** Rejects security settings with which this node could never log in to the controllers. */
   private void checkLoginToControllers() {
     String listener = node.listeners().names().get(0);
     ListenerSecurity security = node.listeners().asListenerSettings().security(listener);

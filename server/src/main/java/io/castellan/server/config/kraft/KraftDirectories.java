@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  *     first
  */
 public record KraftDirectories(Path metadataDir, Map<Path, KraftMetaProperties> contents) {
-  /** The embedded ensemble's directory. The name is not that of a partition directory. */
+  /**
+   * The data directory of the embedded ZooKeeper member. Its name cannot be mistaken for a
+   * partition directory.
+   */
   private static final String ENSEMBLE_DIR = "castellan-metadata";
 
   private static final String ZOOKEEPER_MODE_VERSION = "0";
@@ -67,7 +70,8 @@ public record KraftDirectories(Path metadataDir, Map<Path, KraftMetaProperties> 
       try {
         meta = KraftMetaProperties.read(directory);
       } catch (IOException e) {
-        continue; // The broker reports the failure when it opens the directory.
+        // Skip the unreadable directory. The broker reports the error when it opens it.
+        continue;
       }
       if (meta.version().equals(APACHE_KRAFT_VERSION)) {
         rejectIfApacheKraft(directory, meta);
@@ -113,7 +117,8 @@ public record KraftDirectories(Path metadataDir, Map<Path, KraftMetaProperties> 
       return;
     }
     if (meta.version().equals(ZOOKEEPER_MODE_VERSION)) {
-      // The broker writes version 0 into a new directory that becomes usable while the node runs.
+      // Version 0 normally means ZooKeeper mode. But this node's own broker also writes it, into a
+      // new log directory that becomes usable after startup.
       if (metadataId() == null || !Objects.equals(meta.clusterId(), clusterId())) {
         throw new ConfigException(
             directory

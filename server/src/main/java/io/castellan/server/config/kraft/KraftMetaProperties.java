@@ -28,7 +28,7 @@ public record KraftMetaProperties(Map<String, String> entries) {
   public static final String FILE = "meta.properties";
   public static final String VERSION = "castellan-1";
 
-  /** The contents of a directory that has no such file. */
+  /** The empty properties that stand for a missing {@code meta.properties} file. */
   public static final KraftMetaProperties NONE = new KraftMetaProperties(Map.of());
 
   private static final String NODE_ID = "node.id";
@@ -66,8 +66,8 @@ public record KraftMetaProperties(Map<String, String> entries) {
     if (!id.matches("[\\x21-\\x7e&&[^\\\\\"']]{1,255}")) {
       throw new ConfigException(
           source
-              + " is not a valid cluster id: it must have 1 to 255 ASCII characters, without spaces,"
-              + " quotes or backslashes. Generate one with kafka-storage.sh random-uuid");
+              + " is not a valid cluster id: it must have 1 to 255 ASCII characters, without"
+              + " spaces, quotes or backslashes. Generate one with kafka-storage.sh random-uuid");
     }
     return id;
   }
@@ -91,9 +91,11 @@ public record KraftMetaProperties(Map<String, String> entries) {
   }
 
   /**
-   * Returns the random id that the cluster's metadata got when it was created, or null if the node
-   * has not joined a cluster yet. The cluster id cannot serve this purpose, because {@code
-   * CLUSTER_ID} gives the same one to a cluster that is created again after losing its metadata.
+   * Returns the random id that was generated when the cluster's metadata was created, or null if
+   * the node has not joined a cluster yet.
+   *
+   * <p>This id reveals that a cluster was recreated after losing its metadata. The cluster id may
+   * not, because the {@code CLUSTER_ID} variable keeps it the same.
    */
   public @Nullable String metadataId() {
     return entries.get(METADATA_ID);
@@ -108,7 +110,8 @@ public record KraftMetaProperties(Map<String, String> entries) {
   }
 
   /**
-   * Returns a copy that belongs to the given node and keeps the keys that the broker has added.
+   * Returns a copy of these properties with the given node as the directory's owner. Keys that the
+   * broker has added are kept.
    *
    * @param metadataId null if the directory is only being formatted
    */

@@ -32,7 +32,7 @@ public record KraftProperties(
   static final String BOOTSTRAP_SERVERS = "controller.quorum.bootstrap.servers";
 
   /**
-   * Reads the keys.
+   * Reads and validates the KRaft keys of server.properties.
    *
    * @throws ConfigException with a one-line message that names the key
    */
@@ -86,7 +86,8 @@ public record KraftProperties(
     if (voters.isEmpty() && bootstrapServers.isEmpty() && !isController) {
       throw new ConfigException(
           VOTERS
-              + " is not set. List the controllers in it, as in 1@host1:9093,2@host2:9093,3@host3:9093");
+              + " is not set. List the controllers in it, as in"
+              + " 1@host1:9093,2@host2:9093,3@host3:9093");
     }
     if (!voters.isEmpty() && QuorumVoter.ids(voters).contains(nodeId) != isController) {
       throw new ConfigException(

@@ -53,8 +53,8 @@ final class KraftTranslator {
   }
 
   /**
-   * Returns the broker's config. A controller-only node gets one too, with the default listener,
-   * because that validates the keys which both roles share.
+   * Returns the broker's config. It is also built for a controller-only node, with the default
+   * listener, in order to validate the keys that both roles share.
    */
   BrokerConfig broker() {
     Map<String, String> entries = entriesWithEffect();
@@ -135,7 +135,8 @@ final class KraftTranslator {
     entries.put("tickTime", "1000");
     entries.put("initLimit", "30");
     entries.put("syncLimit", "5");
-    // Other brokers may have a longer broker.session.timeout.ms than this node.
+    // Allow long sessions, because other brokers may set a higher broker.session.timeout.ms than
+    // this node.
     entries.put(
         "maxSessionTimeout", Integer.toString(Math.max(600_000, brokerSession.sessionTimeoutMs())));
     entries.put("maxClientCnxns", "0");
@@ -162,7 +163,10 @@ final class KraftTranslator {
         FIRST_SERVER_ID + (long) QuorumVoter.ids(voters).indexOf(node.nodeId()));
   }
 
-  /** Returns the warnings about the keys as the operator wrote them. */
+  /**
+   * Returns the startup warnings about config keys, using the names from server.properties instead
+   * of the translated names.
+   */
   KeyReport report(BrokerConfig broker) {
     KeyReport report =
         node.listeners()

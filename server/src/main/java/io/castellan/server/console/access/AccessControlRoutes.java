@@ -30,7 +30,8 @@ public final class AccessControlRoutes {
         .confirm(
             input ->
                 input.permission() == AclBinding.Permission.DENY
-                    ? "A denial overrides every ACL that allows the operation. Only super users are exempt."
+                    ? "A denial overrides every ACL that allows the operation. Only super users are"
+                          + " exempt."
                     : null)
         .thenShow(input -> ACLS);
     routes
@@ -53,7 +54,8 @@ public final class AccessControlRoutes {
             ScramUsers.class,
             ScramUsers::fetch)
         .page("access/users.jte");
-    // This action must not ask for confirmation, because that form would repeat the password.
+    // This action has no confirmation step, because the confirmation form would contain the
+    // password.
     routes
         .action(
             "PUT",
@@ -74,7 +76,8 @@ public final class AccessControlRoutes {
             input -> "Delete the " + input.mechanism() + " credential of user " + input.name())
         .confirm(
             input ->
-                "The user can no longer authenticate with this mechanism. Its open connections, ACLs and quotas remain.")
+                "The user can no longer authenticate with this mechanism. Its open connections,"
+                    + " ACLs and quotas remain.")
         .thenShow(input -> USERS);
   }
 

@@ -46,7 +46,7 @@ public record QuotaTarget(
         defaults.contains(IP));
   }
 
-  /** Fails unless a user's input names a valid combination of parts. */
+  /** Checks that this quota entity names a user, a client id, both, or an IP address alone. */
   void validate() {
     if ((user != null && defaultUser)
         || (clientId != null && defaultClientId)
@@ -73,7 +73,10 @@ public record QuotaTarget(
     return defaultUser || defaultClientId || defaultIp;
   }
 
-  /** Returns the parts as the protocol has them, where a null name stands for the default. */
+  /**
+   * Returns the quota entity's components for AlterClientQuotas. A null name means the default
+   * entity.
+   */
   List<AlterClientQuotas.Request.EntityData> parts() {
     List<AlterClientQuotas.Request.EntityData> parts = new ArrayList<>();
     if (user != null || defaultUser) {

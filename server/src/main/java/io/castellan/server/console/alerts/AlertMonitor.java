@@ -53,7 +53,7 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
             Objects.requireNonNull(rules.webhook()), WEBHOOK_TIMEOUT, WEBHOOK_BACKOFF);
   }
 
-  /** Starts to evaluate the rules of a console that has a webhook. */
+  /** Starts evaluating the alert rules. The console must have a webhook configured. */
   public static AlertMonitor start(ClusterAccess cluster, ClusterHistory history) {
     AlertMonitor monitor = new AlertMonitor(cluster, history);
     history.addListener(monitor);
@@ -81,7 +81,10 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
     evaluate(inspect(kafka));
   }
 
-  /** A sample can also fail while Kafka is reachable, so the cluster is inspected all the same. */
+  /**
+   * Evaluates the alerts after metrics sampling has failed. Kafka may still be reachable, so this
+   * tries to inspect the cluster anyway.
+   */
   @Override
   public void onFailure(long timeMs, String reason) {
     evaluate(lastClient == null ? inspector.withoutKafka(reason) : inspect(lastClient));
@@ -133,11 +136,13 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
   }
 
   /**
-   * Returns the lowest id among the brokers that respond, or null if that is the local broker. If
-   * none responds, every console sends, because a repeated alert is better than none.
+   * Returns the id of the broker whose console sends the alerts, or null if this console sends
+   * them. The sender is the responding broker with the lowest id. If no broker responds, every
+   * console sends, because a duplicate alert is better than none.
    *
    * @param brokers sorted by id
-   * @param localAddresses the local broker's advertised address first; empty while it is down
+   * @param localAddresses the local broker's addresses, the advertised one first; empty while that
+   *     broker is down
    */
   static @Nullable Integer otherSender(List<BrokerHealth> brokers, List<HostPort> localAddresses) {
     for (BrokerHealth broker : brokers) {

@@ -59,7 +59,8 @@ record AlertNotification(
 
   private static String details(Problem problem, List<String> affected) {
     StringBuilder details = new StringBuilder(problem.impact());
-    // The summary of a problem that has a subject already names it.
+    // List the affected resources only if the problem has no single subject. Otherwise the summary
+    // already names that subject.
     if (problem.subject().isEmpty() && !affected.isEmpty()) {
       details.append("\nAffected: ").append(DisplayFormat.list(affected));
       if (problem.moreAffected() > 0) {

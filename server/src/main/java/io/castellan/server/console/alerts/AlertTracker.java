@@ -11,22 +11,28 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Follows each problem from pending through firing to resolved. It does no I/O and reads no clock.
- * Not thread-safe.
+ * Tracks each alert through the states pending, firing and resolved. It does no I/O and reads no
+ * clock. Not thread-safe.
  *
- * <p>Every console of a cluster tracks all alerts, but only one is the sender. A console that takes
- * over announces the alerts that are firing, because it cannot know whether its predecessor did. It
- * announces their end even if it is no longer the sender by then, because a predecessor that has
- * restarted does not know them. A failover can thus repeat a notification, which has the same id.
+ * <p>Every console of a cluster tracks all alerts, but only one, the sender, posts them to the
+ * webhook. A new sender posts all firing alerts, because it cannot know which ones the previous
+ * sender posted.
+ *
+ * <p>A console that posted an alert also posts its resolution, even if it is no longer the sender.
+ * The current sender may have restarted and forgotten that alert. A failover can thus cause
+ * duplicate notifications, which have the same id.
  */
 final class AlertTracker {
-  /** A limit per kind, so that a thousand lagging groups cannot crowd out a broker's failure. */
+  /**
+   * Alerts are limited per kind of problem, so that many consumer lag alerts cannot displace a
+   * broker failure alert.
+   */
   static final int MAX_ALERTS_PER_KIND = 50;
 
   private final long holdMs;
   private final Map<String, Alert> alerts = new LinkedHashMap<>();
 
-  /** A change that must be sent to the webhook. */
+  /** An alert that has started firing or has resolved, and must be reported to the webhook. */
   record Transition(Alert alert, boolean resolved) {}
 
   AlertTracker(long holdMs) {
@@ -34,11 +40,12 @@ final class AlertTracker {
   }
 
   /**
-   * Applies the result of one evaluation, and returns what must be sent.
+   * Updates the alerts from the current problems, and returns the changes to send to the webhook.
    *
-   * @param problems the current problems that match the rules, the most important first
-   * @param wasChecked whether the absence of a kind's problems shows that they have ended
-   * @param isSender whether this console is the one that announces new alerts
+   * @param problems the current problems that match the alert rules, the most important first
+   * @param wasChecked whether the check for a kind of problem has run; if not, alerts of that kind
+   *     do not resolve
+   * @param isSender whether this console is the one that sends new alerts
    */
   List<Transition> update(
       List<Problem> problems, Predicate<ProblemKind> wasChecked, boolean isSender, long nowMs) {

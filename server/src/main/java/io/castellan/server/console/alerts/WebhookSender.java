@@ -38,7 +38,10 @@ final class WebhookSender implements AutoCloseable {
   private final BoundedWorkerPool worker = new BoundedWorkerPool("console-alerts", 1, MAX_QUEUED);
   private volatile @Nullable String lastFailure;
 
-  /** Created for the first notification, because that loads the JDK's TLS classes. */
+  /**
+   * Created lazily for the first notification, because creating an HTTP client loads the JDK's TLS
+   * classes.
+   */
   private volatile @Nullable HttpClient http;
 
   private record Failure(String reason, boolean retriable) {}
@@ -98,7 +101,7 @@ final class WebhookSender implements AutoCloseable {
         reason);
   }
 
-  /** Makes one attempt, and returns null if it succeeds. */
+  /** Posts the notification to the webhook once. Returns the failure, or null on success. */
   private @Nullable Failure post(AlertNotification notification) throws InterruptedException {
     CompletableFuture<HttpResponse<Void>> response =
         http().sendAsync(request(notification), HttpResponse.BodyHandlers.discarding());

@@ -40,7 +40,10 @@ public record BrokerConfigs(List<ConfigResource.ConfigEntry> configs) {
     }
   }
 
-  /** Keys are logged, so a {@code key=secret} pair typed into the key field must not pass. */
+  /**
+   * Validates a config key name. Key names are logged, so this rejects a {@code key=secret} pair
+   * typed into the key field by mistake.
+   */
   private static String checked(String key) {
     if (!key.strip().matches("[\\w.-]{1,255}")) {
       throw ConsoleException.badRequest(
@@ -66,8 +69,9 @@ public record BrokerConfigs(List<ConfigResource.ConfigEntry> configs) {
   }
 
   /**
-   * Returns a warning if changing this key can lose records or clients, and otherwise null. The
-   * confirmation form repeats the value, so no key with a secret value may be listed here.
+   * Returns a warning if changing this key can lose records or lock out clients, and otherwise
+   * null. A warning leads to a confirmation form that contains the new value, so keys with secret
+   * values must not have one.
    */
   static @Nullable String consequencesOfChanging(String key) {
     return switch (key) {

@@ -68,7 +68,8 @@ public final class BrokerRoutes {
                     : "Drain broker " + DisplayFormat.list(input.drain()))
         .confirm(
             input ->
-                "Each replica that moves is deleted from its old broker once the new one is in sync."
+                "Each replica that moves is deleted from its old broker once the new one is in"
+                    + " sync."
                     + (input.throttleMibPerSecond() == null
                         ? " Without a throttle, the copying can slow down producers and consumers."
                         : ""))
@@ -82,7 +83,8 @@ public final class BrokerRoutes {
             ReassignmentActions::cancel)
         .confirm(
             input ->
-                "Partitions that are still moving return to their old replicas, and the throttle is removed. Completed moves stay.")
+                "Partitions that are still moving return to their old replicas, and the throttle is"
+                    + " removed. Completed moves stay.")
         .thenShow(input -> REASSIGNMENTS);
     routes
         .action(
@@ -103,7 +105,8 @@ public final class BrokerRoutes {
             ReassignmentActions::removeThrottle)
         .confirm(
             input ->
-                "The throttle is removed from all running brokers and all topics, whichever tool set it. Replicas then copy at full speed.")
+                "The throttle is removed from all running brokers and all topics, whichever tool"
+                    + " set it. Replicas then copy at full speed.")
         .thenShow(input -> REASSIGNMENTS);
   }
 
@@ -117,7 +120,8 @@ public final class BrokerRoutes {
             BrokerConfigs.class,
             (session, input) -> BrokerConfigs.fetch(session, defaults))
         .page("brokers/defaults.jte");
-    // The form for a new key cannot put that key into its path.
+    // The route also exists without {key}, because an HTML form cannot put a typed key into the URL
+    // path.
     for (String path : List.of(DEFAULTS, DEFAULTS + "/{key}")) {
       routes
           .action(

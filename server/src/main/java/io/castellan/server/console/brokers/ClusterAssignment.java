@@ -79,7 +79,10 @@ record ClusterAssignment(
     return electable;
   }
 
-  /** Returns how often each broker id occurs in the lists that a function selects. */
+  /**
+   * Counts how often each broker id occurs in the lists that {@code brokerIds} returns for the
+   * items.
+   */
   static <T> Map<Integer, Integer> countByBroker(
       Collection<T> items, Function<T, List<Integer>> brokerIds) {
     Map<Integer, Integer> counts = new HashMap<>();

@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Builds config requests for selected keys of many resources, which {@link ConfigResource} cannot.
+ * Builds requests that read or change selected config keys of many topics or brokers at once.
+ * {@link ConfigResource} handles only one resource.
  */
 final class ConfigRequests {
   static final byte TOPIC = 2;

@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * the two ends of the path.
  */
 final class PreferredLeaderBalancer {
-  /** The planned leadership of a broker. */
+  /** The partitions for which one broker is the preferred leader in the plan. */
   private static final class Leader {
     int load;
 
@@ -29,7 +29,10 @@ final class PreferredLeaderBalancer {
     final List<List<Integer>> reorderable = new ArrayList<>();
   }
 
-  /** One step of a path: the partition at this index of {@code from.reorderable} changes leader. */
+  /**
+   * One leadership transfer: the partition at {@code index} in {@code from.reorderable} gets a new
+   * preferred leader.
+   */
   private record Transfer(Leader from, int index, int toBrokerId) {}
 
   private final Map<Integer, Leader> leaders = new TreeMap<>();
@@ -38,7 +41,10 @@ final class PreferredLeaderBalancer {
     brokerIds.forEach(id -> leaders.put(id, new Leader()));
   }
 
-  /** Adds a partition's replica list, which {@link #balance} changes in place if it may. */
+  /**
+   * Adds a partition's replica list. If {@code mayReorder} is true, {@link #balance} may reorder
+   * the list in place.
+   */
   void add(List<Integer> replicas, boolean mayReorder) {
     Leader leader = leader(replicas.get(0));
     leader.load++;

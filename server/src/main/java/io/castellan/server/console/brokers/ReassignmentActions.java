@@ -64,7 +64,8 @@ final class ReassignmentActions {
   }
 
   static String execute(ConsoleSession session, PlanExecution input) {
-    // Without this check, a user who may only alter configs would leave a throttle behind.
+    // Check the permission first. Otherwise a user with only AlterConfigs could set the throttle,
+    // fail to start the reassignment, and leave the throttle set.
     if (!session.clusterPermissions().alter()) {
       throw ConsoleException.forbidden("A reassignment needs Alter permission on the cluster.");
     }

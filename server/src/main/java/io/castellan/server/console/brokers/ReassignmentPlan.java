@@ -83,7 +83,10 @@ public record ReassignmentPlan(
         List.copyOf(warnings));
   }
 
-  /** Fails during a reassignment, when the metadata lists both the old and the new replicas. */
+  /**
+   * Fetches the replica assignment. Fails while a reassignment is in progress, because the metadata
+   * then lists both the old and the new replicas.
+   */
   static ClusterAssignment fetchStableAssignment(KafkaClusterClient kafka) {
     if (!ReassignmentProgress.fetchMoves(kafka).isEmpty()) {
       throw ConsoleException.conflict(

@@ -142,7 +142,10 @@ final class ReassignmentPlanner {
     }
   }
 
-  /** Moves replicas that share a rack to racks that have none. */
+  /**
+   * Moves replicas of a partition that share a rack to racks that have no replica of that
+   * partition.
+   */
   private void spreadOverRacks(PartitionState partition) {
     while (true) {
       BrokerState source =
@@ -158,7 +161,10 @@ final class ReassignmentPlanner {
     }
   }
 
-  /** Returns the least loaded broker of the racks that have the fewest of these replicas. */
+  /**
+   * Chooses a broker for a new replica of the partition. It prefers the rack with the fewest
+   * replicas of the partition, and then the least loaded broker.
+   */
   private @Nullable BrokerState bestNewBroker(PartitionState partition) {
     return brokers.values().stream()
         .filter(broker -> !partition.replicas.contains(broker.id))
@@ -169,7 +175,10 @@ final class ReassignmentPlanner {
         .orElse(null);
   }
 
-  /** Terminates because each move lowers the sum of the squares of the brokers' loads. */
+  /**
+   * Moves replicas to less loaded brokers until no move helps. The loop terminates because each
+   * move lowers the sum of the squared broker loads.
+   */
   private void balanceReplicas() {
     boolean moved;
     do {
@@ -203,7 +212,8 @@ final class ReassignmentPlanner {
   }
 
   /**
-   * Returns a movable partition, preferring topics that are unevenly spread over the two brokers.
+   * Returns a partition whose replica can move from the source broker to the target, or null. It
+   * prefers topics with more replicas on the source than on the target.
    */
   private @Nullable PartitionState bestToMove(BrokerState source, BrokerState target) {
     PartitionState best = null;

@@ -129,7 +129,8 @@ public record ReassignmentThrottle(
     alterTopics(kafka, lists);
     String rate = Long.toString(bytesPerSecond);
     involved.forEach(id -> alterBroker(kafka, id, List.of(rate, rate)));
-    // A broker that has not yet seen its rate would start to copy at full speed.
+    // Wait until the brokers report the throttle rate. A broker that has not applied it yet would
+    // replicate at full speed.
     ChangePropagation.await(
         () ->
             fetchRates(kafka, involved, failure -> {}).stream()

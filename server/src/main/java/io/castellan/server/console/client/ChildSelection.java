@@ -7,8 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Keeps the first names of a znode's children in a given order, so that a page of a huge list needs
- * little memory. The ZooKeeper client's event loop fills it, and the caller reads it afterwards.
+ * Collects the names of a znode's children and keeps only those that sort first, up to a limit. One
+ * page of a huge child list thus needs little memory. The ZooKeeper client's event loop adds the
+ * names, and the caller reads them afterwards.
  */
 public final class ChildSelection implements Consumer<String> {
   /** Numbers such as partition ids come first, by value. Other names follow alphabetically. */
@@ -22,7 +23,9 @@ public final class ChildSelection implements Consumer<String> {
   private final PriorityQueue<String> lastFirst;
   private int matches;
 
-  /** Creates a selection of at most {@code limit} names, which must be positive. */
+  /**
+   * Creates a selection that keeps at most {@code limit} child names. The limit must be positive.
+   */
   public ChildSelection(Predicate<String> filter, Comparator<String> order, int limit) {
     this.filter = filter;
     this.order = order;
@@ -53,12 +56,12 @@ public final class ChildSelection implements Consumer<String> {
     }
   }
 
-  /** Returns the number of names that passed the filter, including those that were not kept. */
+  /** Returns the number of child names that passed the filter, including those beyond the limit. */
   public int matches() {
     return matches;
   }
 
-  /** Returns the names that were kept, in order. */
+  /** Returns the selected child names, sorted. */
   public List<String> names() {
     return lastFirst.stream().sorted(order).toList();
   }

@@ -14,7 +14,7 @@ public record ClusterPermissions(boolean describe, boolean alter) {
   private static final int ALTER_OPERATION = 7;
   private static final int DESCRIBE_OPERATION = 8;
 
-  /** Asks a broker, which must be of Kafka 2.3 or later. */
+  /** Fetches the user's cluster permissions from any broker. Requires Kafka 2.3 or later. */
   public static ClusterPermissions fetch(KafkaClusterClient kafka) {
     int operations =
         kafka

@@ -181,7 +181,10 @@ public final class CommittedOffsets {
     return new GroupResult(group.groupId(), group.errorCode(), offsets);
   }
 
-  /** Skips a partition that has no offset or an error, both of which come with offset -1. */
+  /**
+   * Adds a partition's offset unless it is -1, which the broker returns for an error or a missing
+   * offset.
+   */
   private static void add(
       Map<PartitionId, Position> offsets, String topic, int partition, long offset, long lag) {
     if (offset >= 0) {

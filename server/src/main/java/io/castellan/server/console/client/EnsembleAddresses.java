@@ -15,11 +15,11 @@ final class EnsembleAddresses {
   private EnsembleAddresses() {}
 
   /**
-   * Returns the server id for each client address.
+   * Maps the client address of each ensemble member to its server id.
    *
-   * <p>A server line has no client address if zoo.cfg sets {@code clientPort} instead. A member
-   * that has a host to itself is then assumed to use the port of the connect string. If members
-   * share a host, the connect string's addresses stand in for them, with a null id.
+   * <p>A {@code server.N} line has no client address if zoo.cfg sets {@code clientPort} instead. If
+   * such a member is alone on its host, its port is taken from the connect string. If several share
+   * a host, the addresses in the connect string are returned instead, with null ids.
    *
    * @param configured the addresses of the connect string; at least one
    */
@@ -29,7 +29,8 @@ final class EnsembleAddresses {
     for (ServerLine member : members) {
       String host = host(member);
       if (WILDCARDS.contains(host) || (isLoopback(host) && !isLocal)) {
-        continue; // From here, that address would lead to the console's own machine.
+        // A wildcard or loopback address would reach the console's machine instead of this member.
+        continue;
       }
       ServerLine.Client client = member.client();
       if (client != null) {
@@ -51,7 +52,8 @@ final class EnsembleAddresses {
         }
       }
     }
-    // Where both name one server, the connect string's spelling is the one known to work.
+    // If the connect string lists the same server under another host name, prefer that name, which
+    // is known to work.
     Map<HostPort, @Nullable Long> preferred = new LinkedHashMap<>();
     ids.forEach(
         (address, id) ->

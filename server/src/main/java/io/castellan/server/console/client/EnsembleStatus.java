@@ -33,7 +33,8 @@ public record EnsembleStatus(
   public static EnsembleStatus fetch(ZooKeeperSession session) {
     List<HostPort> configured = session.servers();
     List<String> warnings = new ArrayList<>();
-    // The members known so far are included at once, so that a timeout is waited for only once.
+    // Query the previously known members together with the configured servers, so that the timeouts
+    // of unreachable servers overlap.
     List<HostPort> likely = new ArrayList<>(configured);
     likely.addAll(EnsembleAddresses.of(session.knownMembers(), configured).keySet());
     Map<HostPort, FourLetterWordClient.Response> responses =
@@ -92,7 +93,7 @@ public record EnsembleStatus(
         return;
       }
     } catch (ConsoleException | ConfigException e) {
-      // The connect string's servers are still listed, with the warning below.
+      // Fall through to the warning. The servers from the connect string are still listed.
     }
     warnings.add("/zookeeper/config cannot be read, so members may be missing from the list.");
   }

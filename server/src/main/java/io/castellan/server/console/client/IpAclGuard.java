@@ -9,10 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps {@code ip} ACL entries from granting a console user what only the console's address has.
+ * Prevents a console user from gaining access through an {@code ip} ACL entry that matches only the
+ * console's address.
  *
- * <p>ZooKeeper sees the console's address, which may be translated on the way. Any {@code ip} entry
- * could therefore be the reason why a request succeeds. Where one grants the permission, the guard
+ * <p>ZooKeeper sees the console's address instead of the user's, possibly after NAT, so any {@code
+ * ip} entry might match. If an {@code ip} entry grants the permission, this guard therefore
  * requires an entry that matches the user. ZooKeeper still makes its own check afterwards.
  *
  * @param clientAddress the address of the browser or API client; null if it is not known

@@ -27,7 +27,7 @@ public record KafkaCall<R extends Record, T>(
     return byVersion(version -> request, responseType);
   }
 
-  /** Returns a call whose request depends on the version. */
+  /** Returns a call that builds its request for the negotiated API version. */
   public static <R extends Record> KafkaCall<R, R> byVersion(
       IntFunction<Record> request, Class<R> responseType) {
     ApiKey api = responseType.getAnnotation(Api.class).value();

@@ -207,7 +207,8 @@ public final class KafkaClusterClient implements AutoCloseable {
             new ConnectionKey(address, call.api() == ApiKey.FETCH),
             key -> new NegotiatingBrokerConnection(newClient.apply(address)));
     if (closed) {
-      connection.close(); // The session ended while this request was being handled.
+      // This client was closed concurrently, because the user's console session ended.
+      connection.close();
     }
     return connection;
   }

@@ -22,7 +22,10 @@ public final class KafkaErrors {
     }
   }
 
-  /** Returns the message that {@link #check} would throw, for a partial failure. */
+  /**
+   * Returns the error message that {@link #check} would use, without throwing. This suits requests
+   * that can fail in part.
+   */
   public static String describe(short errorCode, @Nullable String message, String attempt) {
     ErrorCode error = ErrorCode.forCode(errorCode);
     String reason;

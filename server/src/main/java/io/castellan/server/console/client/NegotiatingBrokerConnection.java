@@ -22,7 +22,10 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
 
   private final BrokerClient client;
 
-  /** Null after a disconnect, because the broker may restart with a different release. */
+  /**
+   * The broker's supported API versions. Reset to null on disconnect, because the broker may
+   * restart with a different release.
+   */
   private volatile ApiVersions.@Nullable Response supported;
 
   NegotiatingBrokerConnection(BrokerClient client) {
@@ -69,7 +72,8 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
                       API_VERSIONS_WITH_SOFTWARE,
                       API_VERSIONS_WITH_SOFTWARE);
               if (version >= 0) {
-                sendApiVersions(version); // Only tells the broker which software this is.
+                // Sent only to report the client software name and version.
+                sendApiVersions(version);
               }
               supported = versions;
               return versions;

@@ -90,8 +90,9 @@ public final class PartitionOffsetLookup {
   }
 
   /**
-   * Looks up a separate time in each partition. The result omits a partition that has no leader or
-   * an error, but not one that has no record at or after its time.
+   * Looks up an offset in each partition by that partition's own timestamp. The result omits
+   * partitions that have no leader or return an error. It includes partitions that have no record
+   * at or after the timestamp.
    *
    * @param onFailure receives the message for each broker that did not respond
    */

@@ -19,7 +19,10 @@ public final class RecursiveDelete {
   private static final int MAX_PATH_CHARS = 4 << 20;
   private static final int MAX_BATCH_ZNODES = 1_000;
 
-  /** Keeps a multi below the default {@code jute.maxbuffer}, at three bytes per character. */
+  /**
+   * The limit on the total path length in one multi. It keeps the request below the default {@code
+   * jute.maxbuffer} even at three bytes per character.
+   */
   private static final int MAX_BATCH_CHARS = 250_000;
 
   private RecursiveDelete() {}
@@ -70,7 +73,8 @@ public final class RecursiveDelete {
       }
       List<String> parents = new ArrayList<>();
       for (String path : level) {
-        // Asking again for a znode without a stat throws the reason, unless it is gone.
+        // The bulk read omits missing and unreadable znodes. A single read returns null for a
+        // missing znode and throws for an unreadable one.
         Stat stat = stats.containsKey(path) ? stats.get(path) : zooKeeper.stat(path);
         if (stat == null) {
           paths.remove(path);

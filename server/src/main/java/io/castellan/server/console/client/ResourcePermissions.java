@@ -9,10 +9,10 @@ import java.util.stream.Collectors;
 
 /**
  * Finds out which topics and groups a user may describe. The console checks this before it shows
- * data about them that does not come from a Kafka request of that user.
+ * data that was not fetched with the user's own Kafka credentials.
  *
- * <p>A broker authorizes a request before it looks for the resource, so any broker can be asked,
- * also about a resource that does not exist.
+ * <p>A broker authorizes a request before it looks up the resource. The check therefore works on
+ * any broker, even for a resource that does not exist.
  */
 public final class ResourcePermissions {
   /** The errors that a broker returns only after it has authorized the request. */

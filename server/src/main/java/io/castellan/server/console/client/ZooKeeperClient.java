@@ -47,14 +47,20 @@ public final class ZooKeeperClient {
   private static final int LARGE_LIST_CHILDREN = 20_000;
   private static final int READ = Permission.READ.bit();
 
-  /** A large list is buffered whole before it is decoded, so only one is fetched at a time. */
+  /**
+   * Allows only one large child list to be fetched at a time, because each response is buffered in
+   * full before it is decoded.
+   */
   private static final Semaphore LARGE_LISTS = new Semaphore(1, true);
 
   private final ZooKeeperSession session;
   private final IpAclGuard guard;
 
   private enum Refusal {
-    /** The ACL may have an {@code ip} entry that grants a write, but there is no way to tell. */
+    /**
+     * The console cannot read the znode's ACL, so it cannot rule out that only an {@code ip} entry
+     * allows the write.
+     */
     ACL_NOT_READABLE,
     GRANTED_TO_OTHER_ADDRESS
   }
@@ -196,7 +202,7 @@ public final class ZooKeeperClient {
   }
 
   /**
-   * Passes the names of a znode's children to a selection.
+   * Lists a znode's children and passes each name to the given {@link ChildSelection}.
    *
    * @param numChildren the number of children, from the znode's stat
    */

@@ -83,7 +83,8 @@ class BrokerVariablesTest {
         "a:1:1;b:2:1:compact | ;",
         "'a:1:1\nb:2:1:compact\n' | $'\\n'"
       })
-  void wurstmeisterTopicsAreSplitAtSeparator(String topics, String separator) {
+  void wurstmeisterCreateTopicsVariableIsSplitAtConfiguredSeparator(
+      String topics, String separator) {
     Map<String, String> variables =
         Map.of("KAFKA_CREATE_TOPICS", topics, "KAFKA_CREATE_TOPICS_SEPARATOR", separator);
 
@@ -153,7 +154,8 @@ class BrokerVariablesTest {
             KAFKA_CLIENT_USERS=alice,bob
             KAFKA_CLIENT_PASSWORDS=a=1,b%2
             KAFKA_INTER_BROKER_USER=broker
-            KAFKA_INTER_BROKER_PASSWORD_FILE="""
+            KAFKA_INTER_BROKER_PASSWORD_FILE=\
+            """
                 + secret);
 
     Map<String, String> all = Map.of("alice", "a=1", "bob", "b%2", "broker", password);
@@ -198,7 +200,7 @@ class BrokerVariablesTest {
   }
 
   @Test
-  void podNameGivesOrdinalOrIdOfVoterWithThatName() {
+  void podNameUsedAsNodeIdResolvesToPodOrdinalOrMatchingVoterId() {
     assertHas("broker.id=2", container.broker("KAFKA_BROKER_ID=my-kafka-2"));
     assertHas(
         "node.id=11\noffsets.topic.replication.factor=3\ntransaction.state.log.min.isr=2",

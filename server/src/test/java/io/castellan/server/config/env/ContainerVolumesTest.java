@@ -59,7 +59,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void directoryWithDataIsPreferredToEmptyVolumeAndTwoAreAnError() throws IOException {
+  void prefersDirectoryWithDataToEmptyVolumeAndFailsIfSeveralHaveData() throws IOException {
     container.mount("/var/lib/kafka/data", "/bitnami");
     container.write("/default/kafka/meta.properties", "");
     assertHas("log.dirs=" + container.path("/default/kafka"), container.broker(""));
@@ -70,7 +70,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void wurstmeisterDataIsFoundUnderFormerHostName() throws IOException {
+  void findsWurstmeisterLogDirByBrokerIdAfterHostNameChanges() throws IOException {
     container.mount("/kafka");
     container.write("/kafka/kafka-logs-old1/meta.properties", "broker.id=1");
     container.write("/kafka/kafka-logs-old2/meta.properties", "broker.id=2");
@@ -108,7 +108,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void chosenDataDirTakesPrecedenceOverVolumesButImageDefaultDoesNot() throws IOException {
+  void explicitDataDirOverridesMountedVolumeButDefaultDataDirDoesNot() throws IOException {
     container.mount("/var/lib/kafka/data");
 
     assertHas("log.dirs=/chosen/kafka", container.broker("CASTELLAN_DATA_DIR=/chosen"));
@@ -133,7 +133,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void zooKeeperDirectoryIsNotAddedToLogDirectoryOfAnotherCluster() throws IOException {
+  void embeddedZooKeeperStoresNoDataInExistingLogDirOfAnotherCluster() throws IOException {
     container.mount("/var/lib/kafka/data");
     container.write("/var/lib/kafka/data/meta.properties", "");
 

@@ -31,10 +31,12 @@ class EnvironmentConfigTest {
         "KAFKA_HOME=/opt/kafka KAFKA_VERSION=3.9 ZOOKEEPER_VERSION=3.4 | true | true",
         "KAFKA_NUM_PARTITIONS=3 | true | true",
         "KAFKA_ZOOKEEPER_CONNECT=localhost:2181 | false | true",
-        "KAFKA_ZOOKEEPER_CONNECT=zk ZOOKEEPER_SASL_ENABLED=false ALLOW_ANONYMOUS_LOGIN=yes | false | true",
+        "KAFKA_ZOOKEEPER_CONNECT=zk ZOOKEEPER_SASL_ENABLED=false ALLOW_ANONYMOUS_LOGIN=yes | false"
+            + " | true",
         "KAFKA_ZOOKEEPER_CONNECT=zk ZOO_MY_ID=1 | true | true",
         "KAFKA_PROCESS_ROLES=broker | false | true",
-        "ZOOKEEPER_CLIENT_PORT=2181 KAFKA_OPTS=-Dx KAFKA_JMX_PORT=1 KAFKA_LOG4J_LOGGERS=a=b | true | false",
+        "ZOOKEEPER_CLIENT_PORT=2181 KAFKA_OPTS=-Dx KAFKA_JMX_PORT=1 KAFKA_LOG4J_LOGGERS=a=b | true"
+            + " | false",
         "ZOO_MY_ID=1 CASTELLAN_CONSOLE_LISTENER=:8048 | true | false",
         "ALLOW_ANONYMOUS_LOGIN=yes | true | false"
       })
@@ -65,7 +67,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void brokerWithoutAnyVariablesStaysOutOfOtherBrokersCluster() throws IOException {
+  void brokerWithoutEnvironmentVariablesUsesItsOwnZooKeeperChroot() throws IOException {
     assertHas("zookeeper.connect=localhost:2181/castellan", container.broker(""));
     assertHas("zookeeper.connect=localhost:2181", container.broker("KAFKA_NUM_PARTITIONS=3"));
     Path marker = container.path("/default/kafka/.castellan_chroot");
@@ -88,7 +90,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void brokerBesideEnsembleMemberConnectsToAllMembers() {
+  void brokerColocatedWithZooKeeperServerConnectsToWholeEnsemble() {
     assertHas(
         "zookeeper.connect=a:2181,b:2181,c:2181\noffsets.topic.replication.factor=3",
         container.broker("ZOO_SERVERS=a,b,c\nZOO_MY_ID=1\nKAFKA_BROKER_ID=1"));
@@ -101,7 +103,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void lineBreakOrBackslashInValueAddsNoKey() {
+  void lineBreakOrBackslashInVariableValueCannotInjectConfigKey() {
     String value = "a\\\nsuper.users=User:x\\u0041";
 
     Map<String, String> config =
@@ -113,7 +115,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void descriptionNamesVariablesAndHidesSecrets() {
+  void configDescriptionShowsSourceVariableOfEachKeyAndHidesSecrets() {
     EnvironmentConfig config =
         container.read(
             """
@@ -164,7 +166,8 @@ class EnvironmentConfigTest {
         "ZOO_SERVER_USERS=a ZOO_SERVER_PASSWORDS=b | ZOO_SERVER_PASSWORDS has no effect",
         "ZOO_SERVER_PASSWORDS_FILE=/no/such/file | ZOO_SERVER_PASSWORDS_FILE: cannot read",
         "HOSTNAME_COMMAND=hostname | HOSTNAME_COMMAND is a shell command",
-        "HOSTNAME_COMMAND=x KAFKA_ADVERTISED_LISTENERS=A://_{HOSTNAME_COMMAND}:1 | HOSTNAME_COMMAND is a",
+        "HOSTNAME_COMMAND=x KAFKA_ADVERTISED_LISTENERS=A://_{HOSTNAME_COMMAND}:1 | HOSTNAME_COMMAND"
+            + " is a",
         "KAFKA_CREATE_TOPICS=a:0:1 | KAFKA_CREATE_TOPICS: a:0:1 is not in the format",
         "KAFKA_CREATE_TOPICS=a/b:1:1 | KAFKA_CREATE_TOPICS: a/b:1:1 is not in the format",
         "KAFKA_BROKER_ID=kafka | KAFKA_BROKER_ID: kafka is not an id",
@@ -175,7 +178,7 @@ class EnvironmentConfigTest {
         "ZOO_CFG_EXTRA=tickTime | ZOO_CFG_EXTRA: entry 1 is not in the format",
         "ZOO_LOG_LEVEL=loud | ZOO_LOG_LEVEL: loud is not a log level"
       })
-  void errorStartsWithVariable(String variables, String expected) {
+  void configErrorMessageStartsWithNameOfInvalidVariable(String variables, String expected) {
     String error = container.error(variables.replace(' ', '\n'));
 
     assertTrue(error.startsWith(expected), error);

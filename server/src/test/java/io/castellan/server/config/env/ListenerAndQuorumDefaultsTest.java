@@ -10,7 +10,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The listeners and voters that follow from other variables. */
+/**
+ * Tests the default listeners and quorum voters that are derived from other environment variables.
+ */
 class ListenerAndQuorumDefaultsTest {
   private final FakeContainer container;
 
@@ -28,7 +30,7 @@ class ListenerAndQuorumDefaultsTest {
   }
 
   @Test
-  void formatOptionsGiveVotersAndUnsupportedOnesAreRejected() {
+  void storageFormatArgsSetQuorumVotersAndUnsupportedArgsAreRejected() {
     String start = "KAFKA_PROCESS_ROLES=controller\nSTORAGE_FORMAT_ARGS=";
 
     assertHas(

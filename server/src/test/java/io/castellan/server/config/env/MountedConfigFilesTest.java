@@ -18,7 +18,7 @@ class MountedConfigFilesTest {
   }
 
   @Test
-  void serverPropertiesInOptKafkaIsReadOnlyIfMounted() throws IOException {
+  void serverPropertiesInInstallDirectoryIsIgnoredUnlessMounted() throws IOException {
     String image = "CASTELLAN_DATA_DIR=/var/lib/castellan";
     container.write("/opt/castellan/config/server.properties", "ssl.client.auth=required\n");
     assertNull(container.broker(image).get("ssl.client.auth"));

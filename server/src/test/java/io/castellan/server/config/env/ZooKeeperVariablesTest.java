@@ -107,7 +107,7 @@ class ZooKeeperVariablesTest {
         "zk-1 | server.0=a:1:2 server.1=b:1:2 | 1",
         "3 | a,b,c | 3"
       })
-  void idAgreesWithServerList(String id, String servers, long expected) {
+  void generatedMyIdFileMatchesEntryInZooServers(String id, String servers, long expected) {
     EnvironmentConfig config = container.read("ZOO_MY_ID=" + id + "\nZOO_SERVERS=" + servers);
 
     assertEquals(expected, config.myId());
@@ -128,7 +128,7 @@ class ZooKeeperVariablesTest {
   }
 
   @Test
-  void defaultDoesNotReplaceSystemProperty() {
+  void defaultFourLetterWordWhitelistDoesNotOverrideSystemProperty() {
     EnvironmentConfig config =
         EnvironmentConfig.read(
             Map.of("ZOOKEEPER_CLIENT_PORT", "2181"),

@@ -44,7 +44,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void translatesTheSampleConfigOfKafka4WithoutWritingAFile() throws IOException {
+  void translatesKafka4SampleConfigAndLeavesDataDirectoryEmpty() throws IOException {
     entries.remove("controller.quorum.voters");
     entries.put("controller.quorum.bootstrap.servers", "localhost:9093");
     entries.put("advertised.listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093");
@@ -66,7 +66,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void eachRoleGetsOnlyItsOwnServer() {
+  void controllerOnlyNodeRunsNoBrokerAndBrokerOnlyNodeRunsNoZooKeeper() {
     entries.put("process.roles", "controller");
     entries.put("listeners", "CONTROLLER://:9093");
     entries.put("inter.broker.listener.name", "INTERNAL");
@@ -81,7 +81,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void serverIdsFollowTheOrderOfNodeIdsAndNotOfTheList() {
+  void zooKeeperServerIdsAreAssignedToVotersInNodeIdOrder() {
     entries.put("controller.quorum.voters", "3000@c:9093,1@b:9093,0@[::1]:9093");
 
     KraftConfig config = KraftConfig.of(entries);
@@ -140,7 +140,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void unformattedControllerDoesNotFormAClusterOfItsOwnIfItNamesAnotherController() {
+  void unformattedControllerIsRejectedIfBootstrapServersListAnotherController() {
     entries.remove("controller.quorum.voters");
     entries.put("controller.quorum.bootstrap.servers", "127.0.0.1:9093");
     assertTrue(KraftConfig.of(entries).isOnlyController());
@@ -206,7 +206,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void refusesDataOfAnotherNodeOrQuorumAndDataWithoutItsMetadata() throws IOException {
+  void refusesLogDirWithWrongNodeIdChangedVotersOrMissingClusterMetadata() throws IOException {
     write("meta.properties", OWN_META.replace("node.id=1", "node.id=7"));
     assertRejected("belongs to node 7");
 

@@ -34,7 +34,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void interruptionRestartsTheHoldTime() {
+  void alertDelayRestartsWhenProblemBrieflyDisappears() {
     update(0, DOWN);
 
     assertEquals(List.of(), update(30, NONE));
@@ -64,7 +64,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void consoleThatTakesOverAnnouncesAnAlertAndLaterItsEnd() {
+  void consoleThatBecomesAlertSenderSendsFiringAndResolvedNotifications() {
     isSender = false;
     update(0, DOWN);
     update(60, DOWN);
@@ -76,7 +76,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void manyLaggingGroupsDoNotCrowdOutAnotherKind() {
+  void manyConsumerLagAlertsDoNotSuppressBrokerDownAlert() {
     List<Problem> problems = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       problems.add(problem(HIGH_LAG, "group" + i));
@@ -91,7 +91,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void senderIsTheLowestBrokerThatRespondsOrEveryoneIfNoneDoes() {
+  void respondingBrokerWithLowestIdSendsAlertsAndAllSendIfNoneResponds() {
     List<BrokerHealth> brokers =
         List.of(broker(1, Status.UNREACHABLE), broker(2, Status.UP), broker(3, Status.UP));
 

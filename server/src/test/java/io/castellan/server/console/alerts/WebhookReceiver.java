@@ -19,14 +19,14 @@ public final class WebhookReceiver implements AutoCloseable {
   /** The part of the URL that must never be logged or shown. */
   public static final String SECRET_PATH = "/hook/s3cr3t";
 
-  /** In place of a status: leave the request without a response. */
+  /** A special status value that makes this server leave a request without a response. */
   static final int NO_RESPONSE = 0;
 
   private final HttpServer server;
   private final Queue<Integer> statuses = new ConcurrentLinkedQueue<>();
   private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
 
-  /** A request that has arrived. */
+  /** An HTTP request that this test webhook server has received. */
   public record Request(String path, @Nullable String authorization, JsonNode body) {}
 
   public WebhookReceiver() throws IOException {

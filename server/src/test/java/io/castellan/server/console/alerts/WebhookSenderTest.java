@@ -81,7 +81,7 @@ class WebhookSenderTest {
   }
 
   @Test
-  void receiverThatNeverRespondsIsGivenUp() throws Exception {
+  void webhookDeliveryFailsWithTimeoutIfReceiverNeverResponds() throws Exception {
     receiver.respondWith(
         Collections.nCopies(WebhookSender.MAX_ATTEMPTS, WebhookReceiver.NO_RESPONSE));
     try (WebhookSender sender = sender(receiver.url(), Duration.ofMillis(20))) {

@@ -147,7 +147,7 @@ class BrokerRoutesTest {
   }
 
   @Test
-  void clientsOfAnotherBrokerAreCountedBySoftware() throws Exception {
+  void connectedClientsOfRemoteBrokerAreListedBySoftwareNameAndVersion() throws Exception {
     // This request also connects the admin client to broker 2.
     assertNull(config(ConfigResource.Type.BROKER, "2", "castellan.connected.clients"));
 
@@ -161,7 +161,7 @@ class BrokerRoutesTest {
   }
 
   @Test
-  void balancingLeavesAThrottleThatCanBeRemoved() throws Exception {
+  void replicationThrottleRemainsAfterReassignmentAndCanBeRemoved() throws Exception {
     create("skewed", Map.of(0, List.of(1), 1, List.of(1)));
     JsonNode plan = console.api(REASSIGNMENTS + "/plan");
     console.get(REASSIGNMENTS + "/plan").expect(200).expectText(plan.get("planId").asText());
@@ -190,7 +190,7 @@ class BrokerRoutesTest {
   }
 
   @Test
-  void throttledDrainShowsProgressAndIsCancelled() throws Exception {
+  void throttledReassignmentOffABrokerShowsProgressAndCanBeCancelled() throws Exception {
     create("large", Map.of(0, List.of(1)));
     try (var producer =
         new KafkaProducer<>(

@@ -27,7 +27,7 @@ class ReassignmentPlannerTest {
   private static final int SEEDS = 200;
 
   @Test
-  void balanceWithoutRacksEvensOutReplicasWithTheFewestCopies() {
+  void balancingWithoutRacksEvensOutReplicasWithFewestReplicaMoves() {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
       List<Broker> brokers = brokers(3 + random.nextInt(8), 0);
@@ -102,7 +102,8 @@ class ReassignmentPlannerTest {
             ConsoleException.class, () -> ReassignmentPlanner.drain(brokers(2, 0), assignment));
 
     assertEquals(
-        "Topic orders has replication factor 3, but the drain would leave 2 brokers. Add a broker first.",
+        "Topic orders has replication factor 3, but the drain would leave 2 brokers. Add a broker"
+            + " first.",
         refusal.getMessage());
   }
 
@@ -190,7 +191,10 @@ class ReassignmentPlannerTest {
     return moves.stream().mapToInt(move -> move.adding().size()).sum();
   }
 
-  /** Every broker must come down to the rounded-up mean, and up to the rounded-down mean. */
+  /**
+   * Returns the minimum number of replica moves that balances the brokers. Each broker must end
+   * with the mean replica count, rounded up or down.
+   */
   private static int fewestCopies(List<Integer> loads) {
     double mean = loads.stream().mapToInt(load -> load).average().orElseThrow();
     return Math.max(
