@@ -73,7 +73,7 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
 
   @Override
   protected void containerIsStarting(InspectContainerResponse container) {
-    // Testcontainers generates the first alias itself.
+    // Ignore the first network alias, which Testcontainers generates rather than the user.
     List<String> aliases = getNetworkAliases();
     String networkHost =
         aliases.size() > 1 ? aliases.get(aliases.size() - 1) : container.getConfig().getHostName();

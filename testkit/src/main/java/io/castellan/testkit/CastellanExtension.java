@@ -34,7 +34,10 @@ public final class CastellanExtension
   private final EmbeddedCastellan.Builder builder;
   private @Nullable EmbeddedCastellan cluster;
 
-  /** The test classes and tests that use the cluster, and may run in parallel. */
+  /**
+   * The number of test classes and tests that are currently using the cluster. They may run in
+   * parallel.
+   */
   private int users;
 
   /** Creates an extension that runs one node with Kafka and ZooKeeper. */

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * The extension behind {@link CastellanTest}. Its state is in the store of the annotated element.
+ * The JUnit extension that implements {@link CastellanTest}. It keeps the cluster in JUnit's store
+ * for the annotated class or method.
  */
 final class CastellanTestExtension
     implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
@@ -89,7 +90,7 @@ final class CastellanTestExtension
     for (int i = 0; i < entries.length; i++) {
       String[] keyAndValue = entries[i].split("=", 2);
       if (keyAndValue.length < 2 || keyAndValue[0].isBlank()) {
-        // The entry is not quoted, because it may hold a password.
+        // The error message omits the config entry, because the entry may contain a password.
         throw new ExtensionConfigurationException(
             "@CastellanTest: " + element + "[" + i + "] is not in the format key=value");
       }

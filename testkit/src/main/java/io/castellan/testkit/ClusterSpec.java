@@ -18,7 +18,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * What a test has asked for. Combines it with the test kit's defaults into the config of each node.
+ * The cluster size and config overrides that a test has requested. They are merged with the test
+ * kit's defaults to produce each node's config.
  *
  * @param brokerOverrides the overrides of each broker, in the order of the node ids; empty for a
  *     cluster that runs only ZooKeeper
@@ -126,7 +127,8 @@ record ClusterSpec(
     defaults.put("initLimit", "20");
     defaults.put("syncLimit", "10");
     if (!zooKeeperOverrides.containsKey("tickTime")) {
-      // A short tick allows short sessions. The maximum would otherwise shrink with it.
+      // A short tickTime allows short session timeouts. Set maxSessionTimeout explicitly, because
+      // its default is proportional to tickTime.
       defaults.put("tickTime", "500");
       defaults.put("maxSessionTimeout", "60000");
     }
@@ -140,8 +142,8 @@ record ClusterSpec(
 
   /** Returns the broker keys that make consumer groups and transactions start without delay. */
   static Map<String, String> coordinatorDefaults(int nodes) {
-    // These topics are created on first use. With two replicas they survive the loss of a node, and
-    // can also be created while one of three nodes is down.
+    // The internal topics are created on first use. With two replicas they survive the loss of a
+    // node, and can also be created while one of three nodes is down.
     String replicas = Integer.toString(Math.min(2, nodes));
     Map<String, String> defaults = new HashMap<>();
     defaults.put("default.replication.factor", replicas);

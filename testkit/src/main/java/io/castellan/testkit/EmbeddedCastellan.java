@@ -44,7 +44,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final int DEFAULT_REPLICATION_FACTOR = 3;
 
-  /** Another process may take a free port before the node binds it. */
+  /**
+   * How many times the start is attempted, because another process may take a chosen port before
+   * the node binds it.
+   */
   private static final int BIND_ATTEMPTS = 3;
 
   private final TemporaryDirectory directory = new TemporaryDirectory();
@@ -183,7 +186,8 @@ public final class EmbeddedCastellan implements AutoCloseable {
     try {
       throwIfFailed();
     } finally {
-      // The data is deleted, so a clean shutdown would only cost time.
+      // Kill the nodes. Their data is about to be deleted, so a clean shutdown would only cost
+      // time.
       nodes.forEach(node -> node.end(false));
       ports.releaseAll();
       directory.delete();
@@ -292,7 +296,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
     }
   }
 
-  /** Throws the failures of the nodes that have not been thrown yet. */
+  /**
+   * Throws if any node has a failure that has not been reported yet. Further failures are attached
+   * as suppressed exceptions.
+   */
   synchronized void throwIfFailed() {
     IllegalStateException first = null;
     for (EmbeddedNode node : nodes) {
@@ -321,7 +328,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
     }
   }
 
-  /** Describes a server or cluster. It may start any number of them. Not thread-safe. */
+  /**
+   * Configures a single node or a cluster. One builder can start any number of instances. Not
+   * thread-safe.
+   */
   public static final class Builder {
     private static final Set<String> MANAGED_BROKER_KEYS =
         Set.of("broker.id", "node.id", "log.dir", "log.dirs", "zookeeper.connect", "process.roles");
@@ -362,7 +372,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
       return this;
     }
 
-    /** Like {@link #brokerConfig(String, String)}, for one node. It takes precedence. */
+    /**
+     * Sets a key of server.properties on one broker, overriding any value from {@link
+     * #brokerConfig(String, String)}.
+     */
     public Builder brokerConfig(int nodeId, String key, String value) {
       Map<String, String> config =
           brokerConfigByNode.computeIfAbsent(nodeId, id -> new HashMap<>());

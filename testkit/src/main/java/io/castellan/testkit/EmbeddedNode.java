@@ -22,12 +22,15 @@ public final class EmbeddedNode {
   private final EmbeddedCastellan cluster;
   private final NodeConfig config;
 
-  /** Written under the cluster's monitor; null while the node is stopped. */
+  /**
+   * The node's current run, or null while the node is stopped. Written while holding the cluster's
+   * monitor.
+   */
   private volatile @Nullable Run run;
 
   /**
-   * The node from one start to the next stop. It starts on its own thread, because a broker waits
-   * for a ZooKeeper quorum, which needs other nodes.
+   * One run of the node, from start to stop. The server starts on its own thread, because its
+   * broker blocks until enough other nodes have started to form a ZooKeeper quorum.
    *
    * @param started completes with null, or with the reason why the node did not start
    */
@@ -167,7 +170,8 @@ public final class EmbeddedNode {
       return;
     }
     run = null;
-    // An interrupted test must still free its ports and files.
+    // Clear the interrupt flag until the node has stopped, so that an interrupted test still
+    // releases the node's ports and files.
     boolean interrupted = Thread.interrupted();
     current.starter().interrupt();
     current.started().join();
@@ -182,7 +186,10 @@ public final class EmbeddedNode {
     }
   }
 
-  /** Returns the node's failure, once, after making sure that the node has stopped. */
+  /**
+   * If the node has failed, stops it and returns the failure; otherwise returns null. Each failure
+   * is returned only once.
+   */
   @Nullable IllegalStateException takeFailure() {
     Run current = run;
     Throwable cause = current == null ? null : current.failure();
@@ -209,7 +216,7 @@ public final class EmbeddedNode {
     try (Socket socket = new Socket(Proxy.NO_PROXY)) {
       socket.connect(NodeConfig.address(config.clientPort()), PROBE_TIMEOUT_MS);
       socket.setSoTimeout(PROBE_TIMEOUT_MS);
-      // ZooKeeper allows srvr whatever 4lw.commands.whitelist says.
+      // The srvr command is always allowed, regardless of 4lw.commands.whitelist.
       socket.getOutputStream().write("srvr".getBytes(US_ASCII));
       String response = new String(socket.getInputStream().readAllBytes(), US_ASCII);
       return response.contains("Mode: leader") || response.contains("Mode: follower");

@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The ports of one cluster. They lie below the operating system's ephemeral range, where no
- * outgoing connection takes a port while its node is stopped. Not thread-safe.
+ * Reserves the ports of one cluster. They lie below the operating system's ephemeral range, so an
+ * outgoing connection cannot take the port of a stopped node. Not thread-safe.
  */
 final class FreePorts {
   private static final int FIRST = 20_000;

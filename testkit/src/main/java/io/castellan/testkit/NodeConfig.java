@@ -21,7 +21,8 @@ record NodeConfig(
     Map<String, String> listeners) {
   static final String HOST = "127.0.0.1";
 
-  // The JVM may prefer ::1 as its loopback address, but the servers listen on HOST.
+  // Uses 127.0.0.1 explicitly, because the servers listen there and the JVM's default loopback
+  // address may be ::1.
   @SuppressWarnings("AddressSelection")
   static InetSocketAddress address(int port) {
     return new InetSocketAddress(HOST, port);

@@ -30,17 +30,23 @@ final class ServerClassLoader extends ClassLoader {
   private static final String ENTRY_POINT = "io.castellan.testkit.internal.IsolatedServer";
   private static final ServerClassLoader INSTANCE = new ServerClassLoader();
 
-  /** Empty in an IDE or an unpackaged build, where the server is on the ordinary class path. */
+  /**
+   * The directory in the test kit's jar that holds the server's classes. It is the empty string in
+   * an IDE or an unpackaged build, where the server is on the ordinary class path.
+   */
   private final String directory;
 
-  /** The test kit's jar, which is faster to read than searching the class path for every class. */
+  /**
+   * The test kit's jar. Reading classes directly from it is faster than searching the class path
+   * for each one.
+   */
   private final @Nullable JarFile jar;
 
   private final boolean sharesSlf4j;
 
   private ServerClassLoader() {
-    // The parent is not asked first. It is set because Log4j finds the application's logger context
-    // by walking up from the caller's class loader.
+    // This loader does not delegate to its parent first. It still needs a parent, because Log4j
+    // finds the application's logger context by walking up from the caller's class loader.
     super("castellan", ServerClassLoader.class.getClassLoader());
     URL packed = getParent().getResource(PACKED_DIRECTORY + fileOf(ENTRY_POINT));
     directory = packed == null ? "" : PACKED_DIRECTORY;
@@ -112,7 +118,8 @@ final class ServerClassLoader extends ClassLoader {
   private static @Nullable JarFile jarOf(URL file) {
     try {
       if (file.openConnection() instanceof JarURLConnection connection) {
-        connection.setUseCaches(false); // Any other user of a cached JarFile could close it.
+        // A cached JarFile is shared, so other code could close it.
+        connection.setUseCaches(false);
         return connection.getJarFile();
       }
       return null;

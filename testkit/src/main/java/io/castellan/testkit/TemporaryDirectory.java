@@ -32,8 +32,9 @@ final class TemporaryDirectory {
   }
 
   /**
-   * Has the JVM delete the files after all shutdown hooks have finished. Until then the servers
-   * keep running, because another hook, such as Spring's, may still be closing their clients.
+   * Marks the files for deletion after all shutdown hooks have finished. The servers keep running
+   * until then, because another hook, such as Spring's, may still be closing clients that are
+   * connected to them.
    */
   private static void deleteOnExit(File file) {
     file.deleteOnExit();
@@ -49,7 +50,8 @@ final class TemporaryDirectory {
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException jvmIsExiting) {
-      // The hook is running, and it does no harm.
+      // The hook can no longer be removed. It only marks these same files for deletion, so it may
+      // run.
     }
     if (!Files.exists(path)) {
       return;

@@ -9,7 +9,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.testcontainers.DockerClientFactory;
 
-// ZooKeeper.close declares InterruptedException.
+// The "try" warning is suppressed because ZooKeeper.close() declares InterruptedException.
 @SuppressWarnings("try")
 class CastellanContainerTest {
   @Test

@@ -20,7 +20,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-// ZooKeeper.close declares InterruptedException.
+// The "try" warning is suppressed because ZooKeeper.close() declares InterruptedException.
 @SuppressWarnings("try")
 class EmbeddedCastellanTest {
   @Test
@@ -40,7 +40,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void onlyStopMarksTheLogsAsCleanAndBothKeepTheData() throws Exception {
+  void dataSurvivesStopAndKillButOnlyStopWritesCleanShutdownMarker() throws Exception {
     try (EmbeddedCastellan castellan = EmbeddedCastellan.builder().topic("orders", 1).start()) {
       EmbeddedNode node = castellan.node(1);
       String servers = castellan.bootstrapServers();
@@ -98,7 +98,8 @@ class EmbeddedCastellanTest {
   }
 
   private static boolean isRegistered(EmbeddedCastellan cluster, int brokerId) throws Exception {
-    cluster.node(3).start(); // It is running, so this only waits for a ZooKeeper leader.
+    // Node 3 is already running, so this only waits for a ZooKeeper leader.
+    cluster.node(3).start();
     try (ZooKeeper zk = Clients.zooKeeper(cluster.node(3).zooKeeperConnect())) {
       zk.sync("/");
       return zk.exists("/brokers/ids/" + brokerId, false) != null;
@@ -124,7 +125,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void topicsAreCreatedBehindASaslListener() throws Exception {
+  void builderCreatesTopicsEvenIfTheOnlyListenerRequiresSasl() throws Exception {
     String login =
         "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"app\""
             + " password=\"secret\" user_app=\"secret\";";
@@ -154,7 +155,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void diskFailureStopsTheNodeAndIsThrownOnce() throws Exception {
+  void diskFailureStopsTheNodeAndIsReportedToTheTestOnlyOnce() throws Exception {
     try (EmbeddedCastellan castellan = EmbeddedCastellan.start()) {
       Path logs = castellan.node(1).directory().resolve("kafka");
       Files.move(logs, logs.resolveSibling("gone"));
@@ -174,7 +175,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void wrongInputIsRejectedWithTheKeyOrName() throws Exception {
+  void invalidConfigOrTopicIsRejectedWithMessageThatNamesIt() throws Exception {
     Class<IllegalArgumentException> invalid = IllegalArgumentException.class;
     assertMessage(invalid, "nodes", () -> EmbeddedCastellan.builder().nodes(0));
     assertMessage(

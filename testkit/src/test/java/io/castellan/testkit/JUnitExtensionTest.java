@@ -62,7 +62,7 @@ class JUnitExtensionTest {
     @Nested
     class Inner {
       @Test
-      void sharesTheOuterCluster(EmbeddedCastellan castellan) {
+      void nestedTestSharesTheClusterOfItsOuterClass(EmbeddedCastellan castellan) {
         assertSame(shared, castellan);
         assertTrue(castellan.node(1).isRunning());
       }
@@ -76,7 +76,7 @@ class JUnitExtensionTest {
         new CastellanExtension(EmbeddedCastellan.builder().zooKeeperOnly());
 
     @RepeatedTest(2)
-    void usesTheCluster(EmbeddedCastellan injected) {
+    void injectedParameterIsTheClusterOfTheStaticExtension(EmbeddedCastellan injected) {
       assertSame(castellan.cluster(), injected);
       seen.add(injected);
     }
@@ -89,7 +89,7 @@ class JUnitExtensionTest {
         new CastellanExtension(EmbeddedCastellan.builder().zooKeeperOnly());
 
     @RepeatedTest(2)
-    void usesTheCluster() {
+    void instanceFieldExtensionProvidesACluster() {
       seen.add(castellan.cluster());
     }
   }
@@ -98,7 +98,7 @@ class JUnitExtensionTest {
   @CastellanTest
   static class FailingDisk {
     @Test
-    void breaksTheLogDirectory(EmbeddedCastellan castellan) throws Throwable {
+    void makesLogDirUnusableAndWaitsForTheNodeToStop(EmbeddedCastellan castellan) throws Throwable {
       EmbeddedNode node = castellan.node(1);
       Path logs = node.directory().resolve("kafka");
       Files.move(logs, logs.resolveSibling("gone"));

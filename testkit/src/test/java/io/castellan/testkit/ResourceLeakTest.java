@@ -24,10 +24,16 @@ import org.xerial.snappy.Snappy;
 class ResourceLeakTest {
   private static final int CYCLES = 50;
 
-  /** Allows for classes and caches that load late. It is 60 KiB for each cycle. */
+  /**
+   * The allowed heap growth, about 60 KiB per start-stop cycle. It is not zero, because some
+   * classes and caches are loaded late.
+   */
   private static final long MAX_HEAP_GROWTH_BYTES = 3 << 20;
 
-  /** Allows for buffer pools that grow by a chunk. */
+  /**
+   * The allowed growth of direct memory. It is not zero, because a buffer pool may allocate another
+   * chunk.
+   */
   private static final long MAX_DIRECT_GROWTH_BYTES = 8 << 20;
 
   @Test
@@ -59,7 +65,8 @@ class ResourceLeakTest {
     Set<ObjectName> mbeans = mbeans();
     Set<Thread> threads = Thread.getAllStackTraces().keySet();
     Map<Object, Object> properties = Map.copyOf(System.getProperties());
-    // The Kafka client's copy of this library keeps its extracted file until the JVM exits.
+    // Load Snappy before listing the temporary files. The Kafka client's Snappy extracts a native
+    // library that stays on disk until the JVM exits, which would look like a leak.
     int unused = Snappy.maxCompressedLength(0);
     Set<Path> files = temporaryFiles();
     // The first cycles load classes, open the jars and fill the buffer pools.
@@ -85,7 +92,7 @@ class ResourceLeakTest {
         });
     assertEquals(files, temporaryFiles());
     assertEquals(mbeans, mbeans());
-    System.getProperties().remove("user.timezone"); // The JDK sets it on first use.
+    System.getProperties().remove("user.timezone"); // The JDK sets this property lazily.
     assertEquals(properties, Map.copyOf(System.getProperties()));
     Conditions.eventually(
         5,

@@ -128,7 +128,9 @@ final class Browser implements AutoCloseable {
         });
   }
 
-  /** Chooses the option, of the list with the given label, whose text starts as given. */
+  /**
+   * In the drop-down list with the given label, selects the option that starts with the given text.
+   */
   Browser select(String label, String option) {
     return withElement(
         field(label),
@@ -211,11 +213,12 @@ final class Browser implements AutoCloseable {
     Dimension original = driver.manage().window().getSize();
     driver.manage().window().setSize(new Dimension(width, original.height));
     try {
-      // Charts shrink in the frame after the window has.
+      // Wait two animation frames, because charts are resized one frame after the window.
       return String.valueOf(
           driver.executeAsyncScript(
-              "requestAnimationFrame(() => requestAnimationFrame(() => arguments[0]("
-                  + "document.documentElement.scrollWidth - document.documentElement.clientWidth)))"));
+              "requestAnimationFrame(() => requestAnimationFrame(() =>"
+                  + " arguments[0](document.documentElement.scrollWidth -"
+                  + " document.documentElement.clientWidth)))"));
     } finally {
       driver.manage().window().setSize(original);
     }

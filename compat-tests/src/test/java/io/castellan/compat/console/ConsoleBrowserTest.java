@@ -135,7 +135,7 @@ class ConsoleBrowserTest {
   }
 
   @Test
-  void topicIsCreatedEditedGrownAndDeleted() throws Exception {
+  void userCreatesTopicAddsPartitionsEditsConfigAndDeletesTopic() throws Exception {
     open("/topics").click("Create topic").type("Name", "not valid").click("Create topic");
     browser
         .expect("Cannot create topic not valid")
@@ -202,7 +202,7 @@ class ConsoleBrowserTest {
   }
 
   @Test
-  void markupInProducedTailedAndExportedMessagesStaysText() throws Exception {
+  void htmlInMessagesIsTreatedAsTextWhenProducedTailedOrExported() throws Exception {
     createTopic(new NewTopic("comments", 1, (short) 3));
     open("/topics/comments/messages").click("Produce a message");
     browser
@@ -390,7 +390,10 @@ class ConsoleBrowserTest {
     }
   }
 
-  /** The full matrix also saves each page in both themes, under {@code target/}. */
+  /**
+   * With {@code -Pfull-matrix}, this test also saves light and dark screenshots of each page under
+   * {@code target/}.
+   */
   @Test
   void everyPageFitsNarrowWindow() throws IOException {
     for (String page : PAGES) {

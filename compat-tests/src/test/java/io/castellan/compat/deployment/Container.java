@@ -12,7 +12,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** The image's file system and a command in their own mount, pid, UTS and network namespaces. */
+/**
+ * A simulated container: a command that runs on the image's file system in its own mount, pid, UTS
+ * and network namespaces.
+ */
 final class Container {
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -52,7 +55,8 @@ final class Container {
             .redirectOutput(log.toFile())
             .start();
     network.register(this);
-    // Until then, exec() would run its command in this machine's root directory.
+    // Wait until the container has switched to its own root directory. Before that, exec() would
+    // run commands in this machine's root directory.
     Await.until(
         "the root directory to change",
         TIMEOUT,
@@ -77,7 +81,10 @@ final class Container {
     awaitProbe(healthCheck());
   }
 
-  /** Reading the log first is far cheaper than running the probe throughout the startup. */
+  /**
+   * Waits until a health probe passes. It first waits for the "ready" log line, because polling the
+   * log is far cheaper than running the probe repeatedly.
+   */
   void awaitProbe(Command probe) {
     await("the server to start", () -> log().contains("Castellan is ready"));
     await("the probe to pass", probe::succeeds);

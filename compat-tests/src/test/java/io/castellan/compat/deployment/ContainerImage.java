@@ -40,7 +40,10 @@ record ContainerImage(Path root, YamlNode config) {
     return instance;
   }
 
-  /** Chroot isolation needs neither an OCI runtime nor cgroups. */
+  /**
+   * Builds the image and returns its tag. Buildah uses chroot isolation, which needs neither an OCI
+   * runtime nor cgroups.
+   */
   private static String build() {
     Path home = CastellanProcessLauncher.home();
     String tag = "localhost/castellan-under-test";

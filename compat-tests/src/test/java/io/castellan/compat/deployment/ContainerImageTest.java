@@ -71,7 +71,7 @@ class ContainerImageTest {
   }
 
   @Test
-  void separateContainersWriteToTheVolumesOfTheImagesThatTheyReplace() throws Exception {
+  void zooKeeperAndBrokerContainersStoreDataAtConfluentVolumePaths() throws Exception {
     ContainerSpec zooKeeper = new ContainerSpec(image, directory, "zookeeper");
     zooKeeper.setVariables("ZOOKEEPER_CLIENT_PORT=2181");
     Path snapshots = zooKeeper.addVolume("/var/lib/zookeeper/data");

@@ -37,7 +37,10 @@ final class ContainerNetwork implements AutoCloseable {
     ip(hostNamespace, "link set bridge0 up");
   }
 
-  /** Adds a namespace with a new address, points the names at it, and returns the namespace. */
+  /**
+   * Adds a network namespace with a new IP address, maps the given host names to that address, and
+   * returns the namespace's name.
+   */
   String attach(List<String> names) throws IOException {
     int number = namespaces.size() + 1;
     String namespace = hostNamespace + "-" + number;
@@ -76,7 +79,10 @@ final class ContainerNetwork implements AutoCloseable {
         () -> !onHost("ss", "-Hltn", "sport", "=", ":" + hostPort).output().isBlank());
   }
 
-  /** Returns a command that runs one of this machine's programs on the host of this network. */
+  /**
+   * Returns a command that runs a locally installed program in the network namespace that simulates
+   * the container host.
+   */
   Command onHost(String... command) {
     return Command.of("ip", "netns", "exec", hostNamespace, "sh", "-c")
         .with("mount --bind \"$0\" /etc/hosts && exec \"$@\"", hostsFile.toString())

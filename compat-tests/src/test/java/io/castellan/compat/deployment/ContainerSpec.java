@@ -67,7 +67,10 @@ final class ContainerSpec {
     mounts.put(path, source + ":" + path + (readOnly ? ":ro" : ":rw"));
   }
 
-  /** Shows the container a memory limit. The kernel does not enforce it. */
+  /**
+   * Mounts a fake cgroup file that reports a memory limit to the container. The kernel does not
+   * enforce the limit.
+   */
   void reportMemoryLimit(long bytes) throws IOException {
     Path cgroup = Files.createDirectories(directory.resolve("cgroup"));
     Files.writeString(cgroup.resolve("memory.max"), bytes + "\n");

@@ -20,7 +20,9 @@ class HelmChartPodsTest {
   private static final String BROKERS =
       "castellan-0.%1$s:9092,castellan-1.%1$s:9092,castellan-2.%1$s:9092".formatted(POD_DOMAIN);
 
-  /** Has the characters that a shell, a JAAS config or a variable reference would interpret. */
+  /**
+   * A password with characters that are special to a shell, a JAAS config or variable substitution.
+   */
   private static final String PASSWORD = "s3cret \"q\" \\n $(id) ${HOME} é;#'";
 
   private final Path directory;
@@ -39,7 +41,7 @@ class HelmChartPodsTest {
   }
 
   @Test
-  void threePodsStartSurviveTheLossOfOneAndRestartInTurn() throws Exception {
+  void threePodClusterSurvivesKilledPodAndRollingRestart() throws Exception {
     SimulatedStatefulSet set = install("{}");
     Container first = set.start(0);
     first.await("the broker to wait for a quorum", () -> first.log().contains("Refusing a Zoo"));
@@ -126,7 +128,7 @@ class HelmChartPodsTest {
   }
 
   @Test
-  void onePodServesZooKeeperOnlyToItsUsersAndReloadsARenewedCertificate() throws Exception {
+  void singlePodRequiresZooKeeperLoginAndReloadsRenewedCertificate() throws Exception {
     createCertificate();
     writeSecret("zookeeper-users", "app", "app-secret");
     SimulatedStatefulSet set =
@@ -219,7 +221,7 @@ class HelmChartPodsTest {
   }
 
   private Kcat login(String brokers, String user, String password) throws IOException {
-    // A file, because the JVM cannot pass non-ASCII arguments in the C locale.
+    // Pass the password in a file, because the JVM cannot pass non-ASCII arguments in the C locale.
     Path file = Files.createTempFile(directory, user, ".properties");
     Files.writeString(file, "sasl.password=" + password + "\n");
     return new Kcat(network.onHost("kcat", "-b", brokers, "-F", file.toString()))

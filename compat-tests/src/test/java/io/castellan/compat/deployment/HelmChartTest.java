@@ -96,7 +96,7 @@ class HelmChartTest {
   }
 
   @Test
-  void configValuesKeepTheirTextAndOverrideTheDefaults() {
+  void chartConfigValuesReachTheEnvironmentVerbatimAndOverrideDefaults() {
     Map<String, String> environment =
         RenderedChart.of(
                 """

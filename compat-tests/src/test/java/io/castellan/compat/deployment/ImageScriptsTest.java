@@ -128,7 +128,10 @@ class ImageScriptsTest {
     }
   }
 
-  /** Returns the entry point, with a castellan command that prints its options and arguments. */
+  /**
+   * Returns a command that runs the image's entry point under a simulated memory limit. The {@code
+   * castellan} script is replaced by a stub that prints its JVM options and arguments.
+   */
   private Command entryPointWithMemoryLimit(String bytes, String variable) throws IOException {
     assumeTrue(Files.exists(Path.of("/proc/self/cgroup")), "The kernel has no cgroups");
     Files.writeString(directory.resolve("cgroup/memory.max"), bytes + "\n");

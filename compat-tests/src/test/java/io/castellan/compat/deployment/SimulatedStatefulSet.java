@@ -22,7 +22,8 @@ final class SimulatedStatefulSet {
   private final Map<Integer, Container> pods = new HashMap<>();
 
   /**
-   * The Secrets that the user creates are directories in {@code directory}, with a file per key.
+   * Creates the simulation. A Secret that the chart expects to exist must be a subdirectory of
+   * {@code directory}, with one file per key.
    */
   SimulatedStatefulSet(RenderedChart chart, ContainerNetwork network, Path directory)
       throws IOException {

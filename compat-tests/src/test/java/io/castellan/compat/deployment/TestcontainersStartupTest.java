@@ -17,9 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Starts the image as the Kafka classes of Testcontainers 1.20 to 2.0 do: the container waits for a
- * start script, which is copied in once the mapped port is known, and the class then waits for a
- * log line.
+ * Starts the image the way the Kafka container classes of Testcontainers 1.20 to 2.0 do. The
+ * container first waits for a start script. Testcontainers copies that script in once the mapped
+ * port is known, and then waits for a log line that signals readiness.
  */
 class TestcontainersStartupTest {
   private static final int MAPPED_PORT = 32768;
@@ -61,7 +61,10 @@ class TestcontainersStartupTest {
     network.close();
   }
 
-  /** The two classes in org.testcontainers.kafka differ only in the script that they call. */
+  /**
+   * KafkaContainer and ConfluentKafkaContainer in org.testcontainers.kafka differ only in the start
+   * script that they call.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"/etc/kafka/docker/run", "/etc/confluent/docker/run"})
   void startsAsKafkaContainerAndConfluentKafkaContainer(String runScript) throws IOException {

@@ -74,7 +74,10 @@ class ReleaseArchiveTest {
     }
   }
 
-  /** The script recognizes this state by the server's log lines, so it needs a real server. */
+  /**
+   * The start script detects a missing quorum from the server's log lines, so this test needs a
+   * real server.
+   */
   @Test
   void startOfFirstEnsembleMemberReturnsWithoutQuorum() throws Exception {
     assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
@@ -89,9 +92,12 @@ class ReleaseArchiveTest {
     }
   }
 
-  /** Three ZooKeeper servers and three brokers, with Apache's tools downloaded on first use. */
+  /**
+   * Runs three ZooKeeper servers and three brokers. Apache's client tools are downloaded on first
+   * use.
+   */
   @Test
-  void classicTutorialSurvivesKilledBroker() throws Exception {
+  void threeBrokerQuickstartClusterSurvivesKilledBroker() throws Exception {
     assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
     try (UnpackedArchive archive = new UnpackedArchive(directory)) {
       String zooKeeper = configureEnsemble(archive);

@@ -93,7 +93,8 @@ class BrokerMetricsParityTest {
     names.removeIf(name -> !COMPARED.matcher(name).matches());
     List<String> differences = new ArrayList<>();
     for (String name : names) {
-      // Apache Kafka creates a topic's meter at its first event.
+      // Apache Kafka creates a per-topic meter only at its first event, so a missing meter counts
+      // as 0.
       String expected =
           name.contains("BrokerTopicMetrics") ? apache.getOrDefault(name, "0") : apache.get(name);
       if (!number(expected).equals(number(castellan.get(name)))) {
@@ -107,7 +108,7 @@ class BrokerMetricsParityTest {
     return differences;
   }
 
-  /** Returns the value from an attribute's type and value. */
+  /** Extracts the value from an MBean attribute description of the form "type value". */
   private static String number(@Nullable String description) {
     return String.valueOf(description).replaceFirst(".* ", "");
   }

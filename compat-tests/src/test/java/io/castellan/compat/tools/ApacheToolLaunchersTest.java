@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the launchers with Apache's pinned jars, which they fetch with the build's settings. */
+/**
+ * Runs the client tool launchers with real Apache jars, which the launchers download in their
+ * pinned versions.
+ */
 class ApacheToolLaunchersTest {
   private static final Pattern BROKEN_CLASS_PATH =
       Pattern.compile("SLF4J|log4j:|StatusLogger|NoClassDefFound|ClassNotFound|NoSuchMethod");
@@ -51,7 +54,7 @@ class ApacheToolLaunchersTest {
   }
 
   @Test
-  void oldAndNewCommandLinesProduceAndConsume() throws Exception {
+  void consoleToolsProduceAndConsumeWithBothLegacyAndCurrentOptions() throws Exception {
     assumeTrue(CompatibilityMatrix.isFull(), "Downloads four Kafka releases");
     try (ZkAndBrokerProcesses servers = startServers("tutorial")) {
       String zooKeeper = " --topic t --zookeeper " + servers.connect();
@@ -68,7 +71,7 @@ class ApacheToolLaunchersTest {
 
   /** Also checks that the help of a release lists the options that select that release. */
   @TestFactory
-  Stream<DynamicTest> everyRowOfTheToolTablePrintsItsHelp() throws IOException {
+  Stream<DynamicTest> everyToolListedInToolsTxtPrintsItsHelp() throws IOException {
     assumeTrue(CompatibilityMatrix.isFull(), "Downloads every release");
     return Files.readAllLines(CastellanProcessLauncher.home().resolve("bin/tools/tools.txt"))
         .stream()

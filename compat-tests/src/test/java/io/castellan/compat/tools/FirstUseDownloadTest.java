@@ -73,7 +73,7 @@ class FirstUseDownloadTest {
   }
 
   @Test
-  void concurrentFirstUsesDownloadOnceAndKeepTheirInputAndExitCode() throws Exception {
+  void concurrentLaunchersDownloadJarsOnceAndPassThroughStdinAndExitCode() throws Exception {
     try (LauncherProcess first = launch("one");
         LauncherProcess second = launch("two")) {
       Await.until(

@@ -11,9 +11,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SCRAM credentials that a controller listener accepts. They come from the controller's own
+ * The SCRAM credentials that a controller listener accepts. They come from the controller's local
  * copy of the metadata, because voters must authenticate before there is a quorum. Until that copy
- * contains the cluster, those from {@code format --add-scram} apply. Thread-safe.
+ * contains a cluster id, the credentials from {@code kafka-storage.sh format --add-scram} are used.
+ * Thread-safe.
  */
 final class ControllerScramUsers {
   private final Map<String, Map<String, String>> initial;

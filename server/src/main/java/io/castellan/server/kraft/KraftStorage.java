@@ -37,7 +37,10 @@ final class KraftStorage {
     new CheckpointFile(directory.resolve(KraftMetaProperties.FILE)).write(meta.text());
   }
 
-  /** Ties the node's directories to the cluster that it has joined. */
+  /**
+   * Records the identity of the joined cluster in the {@code meta.properties} of each of the node's
+   * directories.
+   */
   static void recordCluster(KraftConfig config, ClusterIdentity cluster) {
     KraftDirectories directories = config.directories();
     for (Path directory : directories.contents().keySet()) {
@@ -79,7 +82,7 @@ final class KraftStorage {
     DurableFileOps.createDirectory(directory);
     try {
       if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-        // The group keeps its access, because Kubernetes may run the next start as another user.
+        // Keep the group permissions, because Kubernetes may restart the pod as another user.
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwx---"));
       }
     } catch (IOException e) {

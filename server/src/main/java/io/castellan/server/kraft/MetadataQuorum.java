@@ -91,7 +91,8 @@ public final class MetadataQuorum implements AutoCloseable {
     ControllerListener listener =
         new ControllerListener(() -> identity, config.authorizer(), codecs);
     List<ServerSocketListener> sockets = new ArrayList<>();
-    // Bind before opening the data, because a process that holds the port may still be writing it.
+    // Bind the ports before opening the data directory. If another process still holds a port, it
+    // may also still be writing to that directory.
     for (Endpoint endpoint : config.node().listeners().bound()) {
       ListenerAuthConfig authConfig = security.accepting(endpoint.name());
       if (authConfig.sasl() != null) {
@@ -148,7 +149,9 @@ public final class MetadataQuorum implements AutoCloseable {
   }
 
   /**
-   * Returns the servers for the broker's ZooKeeper session, reached through the given transport.
+   * Returns the config with which the broker connects to the embedded ZooKeeper ensemble. The
+   * connection is in-process if this node is the only controller, and otherwise uses the given
+   * transport.
    */
   public ZkClientConnectionConfig zkServers(NettyTransport transport) {
     if (server != null && config.isOnlyController()) {

@@ -37,10 +37,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes the embedded ensemble in the terms of DescribeQuorum, with zxids as offsets.
+ * Builds DescribeQuorum responses from the state of the embedded ZooKeeper ensemble, reporting
+ * zxids as offsets.
  *
- * <p>Only the leader knows its followers' positions. Any other node sends a request to all
- * controllers: those that cannot respond close the connection. Thread-safe.
+ * <p>Only the leader knows how far its followers have replicated, so any other node queries all
+ * controllers. A controller that cannot provide the state closes the connection. Thread-safe.
  */
 final class QuorumDescriber implements MetadataQuorumSource {
   private static final int TIMEOUT_SECONDS = 10;
@@ -49,10 +50,13 @@ final class QuorumDescriber implements MetadataQuorumSource {
   /** The DescribeQuorum version in which the leader encodes its response. */
   private static final int RESPONSE_VERSION = 2;
 
-  /** The request of a controller, which only the leader responds to. */
+  /** The request type that a controller sends. Only the leader responds to it. */
   private static final byte LEADER_ONLY = 0;
 
-  /** The request of a broker-only node, whose bootstrap servers may not include the leader. */
+  /**
+   * The request type that a broker-only node sends. The receiving controller may forward it to the
+   * leader, because the node's bootstrap servers may not include the leader.
+   */
   private static final byte MAY_FORWARD = 1;
 
   private final KraftConfig config;
@@ -60,7 +64,10 @@ final class QuorumDescriber implements MetadataQuorumSource {
   private final NettyTransport transport;
   private final Codecs codecs;
 
-  /** The latest request. Callers share one that is in flight, which bounds the connections. */
+  /**
+   * The result of the latest DescribeQuorum lookup. Concurrent callers share a lookup that is in
+   * flight, which limits the number of connections.
+   */
   private final AtomicReference<CompletableFuture<Optional<QuorumState>>> latest =
       new AtomicReference<>(CompletableFuture.completedFuture(Optional.empty()));
 
@@ -183,7 +190,9 @@ final class QuorumDescriber implements MetadataQuorumSource {
     }
   }
 
-  /** Returns the initializer for other nodes' requests. */
+  /**
+   * Returns the channel initializer for connections on which other nodes request the quorum state.
+   */
   ChannelHandler service() {
     return new ChannelInitializer<Channel>() {
       @Override

@@ -61,7 +61,8 @@ final class StorageToolOptions {
       }
       Option option = find(name, allowed);
       if (option.takesValue && value == null) {
-        // An unset shell variable leaves no argument, and the next option must not take its place.
+        // Do not take the next option as this option's value. The value may be missing because a
+        // shell variable was unset.
         if (next == arguments.size() || arguments.get(next).matches("--.*|-[a-zA-Z]")) {
           throw usageError("argument " + option + ": expected one argument");
         }
@@ -79,7 +80,8 @@ final class StorageToolOptions {
         return option;
       }
     }
-    // A misplaced SCRAM credential has its password after the first equals sign.
+    // Omit everything after the first equals sign from the error, because a misplaced SCRAM
+    // credential would have its password there.
     throw usageError("unrecognized arguments: '" + name.split("=", 2)[0] + "'");
   }
 

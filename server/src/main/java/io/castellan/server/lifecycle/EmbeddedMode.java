@@ -11,7 +11,7 @@ public final class EmbeddedMode {
 
   private EmbeddedMode() {}
 
-  /** Enables the mode for every server that this class loader starts from now on. */
+  /** Enables embedded mode for every server that is started in this class loader from now on. */
   public static void enable() {
     enabled = true;
   }

@@ -1,6 +1,8 @@
 package io.castellan.server.metrics;
 
-/** The readable side of a histogram. Thread-safe. */
+/**
+ * A histogram as the metrics exporters see it, without the methods that record values. Thread-safe.
+ */
 public interface Distribution {
   /** Returns the statistics of the recorded values. */
   SummaryMetricSnapshot read();

@@ -29,7 +29,10 @@ public record MetricDescriptor(
     return new MetricDescriptor(name, help, mbeanType, isAttribute, newName, alias);
   }
 
-  /** Returns a copy that Prometheus also gets under a second name. */
+  /**
+   * Returns a copy of this descriptor whose metric is also exported to Prometheus under a second
+   * name.
+   */
   public MetricDescriptor withAlias(String secondName) {
     return new MetricDescriptor(name, help, mbeanType, isAttribute, prometheusName, secondName);
   }

@@ -77,7 +77,10 @@ public final class MetricSet<E> {
     return Collections.unmodifiableList(metrics);
   }
 
-  /** Returns the current entities by their labels. Of entities with equal labels, one is kept. */
+  /**
+   * Returns the objects that are currently measured, such as partitions, keyed by their labels. If
+   * several have equal labels, only the first is returned.
+   */
   public Map<Labels, E> entities() {
     Map<Labels, E> byLabels = new LinkedHashMap<>();
     for (E entity : entities.get()) {

@@ -10,13 +10,21 @@ import java.util.List;
  * Advanced by one thread and read by any.
  */
 final class SlidingWindow {
-  /** The window is between {@code STEPS - 1} and {@code STEPS} steps long. */
+  /**
+   * The number of snapshots kept. The window spans between {@code STEPS - 1} and {@code STEPS}
+   * intervals between calls of {@link #advance}.
+   */
   static final int STEPS = 5;
 
-  /** The cumulative counts at each of the last steps, oldest first. */
+  /**
+   * The histogram's cumulative bucket counts at each recent call of {@link #advance}, oldest first.
+   */
   private volatile List<long[]> history = List.of();
 
-  /** Starts a new step, and drops the oldest one from the window. */
+  /**
+   * Slides the window forward: stores the current bucket counts, and drops the oldest snapshot if
+   * the window is full.
+   */
   void advance(long[] cumulative) {
     List<long[]> steps = new ArrayList<>(history);
     int length = cumulative.length;
@@ -25,7 +33,8 @@ final class SlidingWindow {
     }
     long[] counts = Arrays.copyOf(cumulative, length);
     long[] previous = steps.isEmpty() ? counts : steps.get(steps.size() - 1);
-    // An idle histogram keeps one array instead of one for each step.
+    // If the counts are unchanged, reuse the previous array, so that an idle histogram needs less
+    // memory.
     steps.add(Arrays.equals(previous, counts) ? previous : counts);
     if (steps.size() > STEPS) {
       steps.remove(0);
@@ -33,7 +42,10 @@ final class SlidingWindow {
     history = steps;
   }
 
-  /** Subtracts the values that are older than the window, in place, and returns the array. */
+  /**
+   * Subtracts the counts recorded before the window from the given bucket counts. Modifies and
+   * returns the given array.
+   */
   long[] recent(long[] cumulative) {
     List<long[]> steps = history;
     if (steps.size() == STEPS) {

@@ -3,9 +3,9 @@ package io.castellan.server.net;
 import io.netty.channel.ChannelHandler;
 
 /**
- * A port that carries all three of ZooKeeper's protocols, for a server that binds no port of its
- * own. The port's owner encrypts and authenticates each connection before the server sees it.
- * Thread-safe.
+ * One port that carries ZooKeeper's client, quorum and election protocols, for an embedded
+ * ZooKeeper server that binds no ports itself. The component that binds the port handles encryption
+ * and authentication before passing a connection to the server. Thread-safe.
  */
 public interface SharedPort {
   /** The protocols that share the port. */
@@ -16,12 +16,15 @@ public interface SharedPort {
   }
 
   /**
-   * Passes the accepted connections of a protocol to the server from now on.
+   * Starts passing accepted connections that use the given protocol to the ZooKeeper server.
    *
    * @param initializer completes the pipeline of each connection
    */
   void serve(Protocol protocol, ChannelHandler initializer);
 
-  /** Returns the initializer for connections with this protocol to another server's shared port. */
+  /**
+   * Returns the security initializer for outgoing connections that use the given protocol on
+   * another server's shared port.
+   */
   ChannelSecurityInitializer connecting(Protocol protocol);
 }

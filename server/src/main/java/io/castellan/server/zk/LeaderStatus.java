@@ -28,7 +28,10 @@ public record LeaderStatus(
    */
   public record Learner(long serverId, long lastZxid, long silentMs) {}
 
-  /** Returns the status, or nothing if the server is not an active leader. Runs on its lane. */
+  /**
+   * Returns the replication status, or empty if the server is neither an active leader nor
+   * standalone. Must run on the server's lane.
+   */
   static Optional<LeaderStatus> of(ZkWritePipeline ensemble) {
     long committed = ensemble.tree().lastZxid();
     long proposed = committed + ensemble.role().outstanding();

@@ -24,8 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the Java command lines that the client tool launchers build. Java is a script that prints
- * its arguments, and each release consists of one placeholder jar that is named after it.
+ * Checks the Java command lines that the client tool launchers build. The {@code java} command is
+ * replaced by a script that prints its arguments. Each Apache release is replaced by one
+ * placeholder jar that is named after the release.
  */
 class ClientToolLaunchersTest {
   private static final int TOOL_EXIT_CODE = 7;
@@ -66,17 +67,23 @@ class ClientToolLaunchersTest {
     "kafka-topics.sh --topic zookeeper, kafka-4.4.0, org.apache.kafka.tools.TopicCommand",
     "kafka-console-producer.sh --broker-list b, kafka-3.9.2, kafka.tools.ConsoleProducer",
     "kafka-log-dirs.sh --broker-list 1, kafka-4.4.0, org.apache.kafka.tools.LogDirsCommand",
-    "kafka-console-consumer.sh --whitelist t --zookeeper z, kafka-1.1.1, kafka.tools.ConsoleConsumer",
-    "kafka-console-consumer.sh --formatter=kafka.tools.NoOpMessageFormatter, kafka-3.9.2, org.apache.kafka.tools.consumer.ConsoleConsumer",
+    "kafka-console-consumer.sh --whitelist t --zookeeper z, kafka-1.1.1,"
+        + " kafka.tools.ConsoleConsumer",
+    "kafka-console-consumer.sh --formatter=kafka.tools.NoOpMessageFormatter, kafka-3.9.2,"
+        + " org.apache.kafka.tools.consumer.ConsoleConsumer",
     "kafka-acls.sh --authorizer-properties a=b, kafka-3.9.2, kafka.admin.AclCommand",
     "zkCli.sh ls /, zookeeper-3.9.6, org.apache.zookeeper.ZooKeeperMain",
     "zookeeper-shell.sh z ls /, zookeeper-3.9.6, org.apache.zookeeper.ZooKeeperMain",
-    "kafka-run-class.sh kafka.tools.GetOffsetShell --broker-list b, kafka-3.9.2, org.apache.kafka.tools.GetOffsetShell",
-    "kafka-run-class.sh kafka.tools.DumpLogSegments, kafka-4.4.0, org.apache.kafka.tools.DumpLogSegments",
-    "kafka-run-class.sh org.apache.zookeeper.Version, zookeeper-3.9.6, org.apache.zookeeper.Version",
-    "kafka-run-class.sh -name n -Da=b com.example.Main --zookeeper z, kafka-4.4.0, com.example.Main",
+    "kafka-run-class.sh kafka.tools.GetOffsetShell --broker-list b, kafka-3.9.2,"
+        + " org.apache.kafka.tools.GetOffsetShell",
+    "kafka-run-class.sh kafka.tools.DumpLogSegments, kafka-4.4.0,"
+        + " org.apache.kafka.tools.DumpLogSegments",
+    "kafka-run-class.sh org.apache.zookeeper.Version, zookeeper-3.9.6,"
+        + " org.apache.zookeeper.Version",
+    "kafka-run-class.sh -name n -Da=b com.example.Main --zookeeper z, kafka-4.4.0,"
+        + " com.example.Main",
   })
-  void selectsTheReleaseThatHasTheOptionsOfTheCommandLine(
+  void launcherSelectsTheApacheReleaseThatSupportsTheGivenOptions(
       String commandLine, String release, String mainClass) throws Exception {
     List<String> command = javaArguments(Map.of(), commandLine.split(" "));
 
@@ -181,7 +188,7 @@ class ClientToolLaunchersTest {
   }
 
   @Test
-  void everyToolInTheTableHasALauncherALockFileADefaultRowAndDocumentation() throws IOException {
+  void everyToolInToolsTxtHasLauncherLockFileDefaultReleaseAndDocumentation() throws IOException {
     Path bin = ShellScriptRunner.projectBin();
     String manual = Files.readString(bin.resolveSibling("docs/tools.md"));
     Set<String> withoutDefault = new TreeSet<>();

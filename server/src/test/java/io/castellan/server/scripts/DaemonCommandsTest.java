@@ -59,7 +59,7 @@ class DaemonCommandsTest {
   }
 
   @Test
-  void daemonsWithDifferentFilesRunSideBySideAndAreStoppedByTheirFiles() throws Exception {
+  void daemonsRunSideBySideAndStopSelectsOneByItsConfigFile() throws Exception {
     long firstPid = release.startDaemon("castellan", "start", "--zoo-cfg", first);
     long secondPid = release.startDaemon("castellan", "start", "--zoo-cfg", second);
     assertEquals(
@@ -97,7 +97,7 @@ class DaemonCommandsTest {
   }
 
   @Test
-  void secondStartSucceedsOnlyIfItAsksForWhatIsAlreadyRunning() throws Exception {
+  void startWhileDaemonIsRunningSucceedsOnlyWithTheSameOptions() throws Exception {
     long pid = release.startDaemon("castellan", "start", "--server-properties", first);
 
     ScriptResult same = release.succeed("castellan", "start", "--server-properties", first);
@@ -116,7 +116,7 @@ class DaemonCommandsTest {
   }
 
   @Test
-  void restartWithoutOptionsDoesNotReplaceADaemonThatHasItsOwnFiles() throws Exception {
+  void restartWithoutOptionsRefusesDaemonStartedWithCustomConfigFile() throws Exception {
     long pid = release.startDaemon("castellan", "start", "--zoo-cfg", first);
 
     assertEquals(2, release.run("castellan", "restart").exitCode());

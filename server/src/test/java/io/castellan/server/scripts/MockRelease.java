@@ -19,8 +19,9 @@ import java.util.stream.Stream;
  */
 final class MockRelease implements AutoCloseable {
   /**
-   * Records its arguments and working directory. As a daemon it stays in the process table without
-   * child processes, and becomes ready unless the test has provided a log to write instead.
+   * A fake {@code java} script that records its arguments and working directory. When started as a
+   * daemon, it keeps running without child processes and creates the ready file. If the test has
+   * supplied log contents, it writes those to the log instead of creating the ready file.
    */
   private static final String JAVA =
       """

@@ -37,7 +37,7 @@ class ReleaseLayoutScriptsTest {
   }
 
   @Test
-  void versionOptionWritesNothing() throws Exception {
+  void versionOptionPrintsVersionWithoutCreatingFiles() throws Exception {
     List<Path> before = files(release.home);
 
     assertEquals(
@@ -65,7 +65,7 @@ class ReleaseLayoutScriptsTest {
   }
 
   @Test
-  void userWithoutHomeGetsATemporaryDirectoryThatMustNotBeASymbolicLink() throws Exception {
+  void stateDirectoryFallsBackToTmpWithoutHomeButRejectsSymlink() throws Exception {
     release.makeReadOnly();
     release.environment.put("HOME", "");
 
@@ -81,7 +81,7 @@ class ReleaseLayoutScriptsTest {
   }
 
   @Test
-  void readOnlyInstallationKeepsUsingItsWritableDataAndItsClassArchive() throws Exception {
+  void readOnlyInstallationStillUsesExistingDataDirectoryAndCdsArchive() throws Exception {
     release.succeed("castellan", "version");
     Files.createDirectories(release.home.resolve("data/kafka"));
     release.makeReadOnly();
@@ -93,7 +93,7 @@ class ReleaseLayoutScriptsTest {
   }
 
   @Test
-  void replacesClassArchiveWhenNewJarHasTheSameSizeAndModificationTime() throws Exception {
+  void replacesCdsArchiveEvenIfNewJarHasSameSizeAndModificationTime() throws Exception {
     Path jar = release.home.resolve("lib/castellan-server.jar");
     Files.setLastModifiedTime(write(jar, "old"), FileTime.fromMillis(0));
     release.succeed("castellan", "run");
@@ -138,7 +138,7 @@ class ReleaseLayoutScriptsTest {
   }
 
   @Test
-  void fromEnvTranslatesImageVariablesAndCheckOmitsThoseThatBindPorts() throws Exception {
+  void runCommandAppliesHeapAgentAndJmxVariablesButCheckCommandOmitsThem() throws Exception {
     release.environment.put("ZOO_HEAP_SIZE", "300");
     release.environment.put("KAFKA_OPTS", "-Da=* -javaagent:exporter.jar");
     release.environment.put("KAFKA_JMX_PORT", "tcp://10.0.0.1:9999");

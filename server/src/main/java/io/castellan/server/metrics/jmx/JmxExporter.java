@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Exports a registry's metrics as MBeans once an MBean server exists, and adds and removes MBeans
- * as partitions, groups and clients come and go. Owned by the lane passed to it, on which the
- * registry's entities must be readable.
+ * Exports a registry's metrics as MBeans once an MBean server exists. MBeans are added and removed
+ * as partitions, groups and clients come and go. Owned by the lane passed to the constructor; it
+ * must be safe to list the measured objects on that lane.
  */
 public final class JmxExporter implements AutoCloseable {
   /**
@@ -61,8 +61,8 @@ public final class JmxExporter implements AutoCloseable {
   }
 
   /**
-   * Schedules a prompt update, because a client may query a topic's MBeans right after creating it.
-   * May be called from any thread.
+   * Schedules an MBean update ahead of the periodic one, because a client may query a topic's
+   * MBeans right after creating the topic. May be called from any thread.
    */
   public void requestUpdate() {
     if (updateScheduled.compareAndSet(false, true)) {

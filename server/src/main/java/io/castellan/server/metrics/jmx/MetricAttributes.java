@@ -22,7 +22,11 @@ final class MetricAttributes {
   private final Map<String, Supplier<Object>> attributes = new LinkedHashMap<>();
   private final Function<LongSupplier, EwmaMeter> newMeter;
 
-  /** Creates an empty set of attributes; {@code newMeter} starts tracking the rates of a count. */
+  /**
+   * Creates an empty set of attributes.
+   *
+   * @param newMeter creates a meter that tracks the rates of the given counter
+   */
   MetricAttributes(Function<LongSupplier, EwmaMeter> newMeter) {
     this.newMeter = newMeter;
   }
@@ -60,7 +64,8 @@ final class MetricAttributes {
 
   /** Returns the attributes in display order. */
   Map<String, Supplier<Object>> toMap() {
-    // A broker has a dozen single-attribute MBeans per partition, so use the smallest map for them.
+    // Use a compact map for a single attribute. This saves memory, because a broker has a dozen
+    // such MBeans per partition.
     return attributes.size() == 1 ? Map.copyOf(attributes) : attributes;
   }
 

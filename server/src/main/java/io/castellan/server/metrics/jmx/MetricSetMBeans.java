@@ -21,13 +21,19 @@ final class MetricSetMBeans<E> {
   private final MetricSet<E> set;
   private final MBeanRegistry mbeans;
 
-  /** The metrics that each MBean of an entity shows, by the MBean's name without labels. */
+  /**
+   * The metrics grouped by the MBean that exposes them. The key is the MBean name without labels
+   * such as the topic.
+   */
   private final Map<String, List<MetricSet.Metric<E>>> metricsByMBean = new LinkedHashMap<>();
 
   private final Map<Labels, Registration> registrations = new HashMap<>();
   private boolean updatedBefore;
 
-  /** The MBeans of one entity. JMX threads read {@link #entity}. */
+  /**
+   * The MBeans of one measured object, such as a partition. {@link #entity} is volatile because JMX
+   * threads read it.
+   */
   private final class Registration {
     final List<ObjectName> names = new ArrayList<>();
     final List<EwmaMeter> meters = new ArrayList<>();
@@ -82,8 +88,8 @@ final class MetricSetMBeans<E> {
     Registration registration = new Registration(entity);
     Function<LongSupplier, EwmaMeter> newMeter =
         count -> {
-          // An entity that has just appeared has counted only recent events, such as the first
-          // occurrence of an error, so its rates include them.
+          // For a metric that appeared since the previous update, start the meter at 0. Its rates
+          // then include the events counted so far, such as the first occurrence of an error.
           EwmaMeter meter = new EwmaMeter(count, updatedBefore ? 0 : count.getAsLong(), nowNanos);
           registration.meters.add(meter);
           return meter;

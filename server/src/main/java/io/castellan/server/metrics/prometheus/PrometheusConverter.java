@@ -20,7 +20,10 @@ final class PrometheusConverter {
   private static final List<String> KAFKA_QUANTILES =
       List.of("0.50", "0.75", "0.95", "0.98", "0.99", "0.999");
 
-  /** The histogram whose median is also labelled {@code 0.5}, which existing queries rely on. */
+  /**
+   * The one histogram whose median is exported as quantile {@code 0.5} as well as {@code 0.50},
+   * because existing Prometheus queries use that spelling.
+   */
   private static final String REQUEST_TIME = "kafka_network_requestmetrics_totaltimems";
 
   private final PrometheusFamilies out;
@@ -36,7 +39,7 @@ final class PrometheusConverter {
     }
   }
 
-  /** Adds the metrics that have an alias once more, under that name. */
+  /** Adds each metric that has an alias a second time, using the alias as its name. */
   void addAliases(MetricsSnapshot snapshot) {
     snapshot.families().forEach(family -> add(family.descriptor().alias(), family));
   }
@@ -71,7 +74,8 @@ final class PrometheusConverter {
     for (MetricsSnapshot.Sample sample : family.samples()) {
       SummaryMetricSnapshot micros = (SummaryMetricSnapshot) sample.value();
       if (micros.count() == 0 && !sample.labels().isEmpty()) {
-        // Most of the APIs are never used, and each would add seven series.
+        // Skip empty histograms. Most Kafka APIs are never called, and each empty histogram would
+        // add seven time series.
         continue;
       }
       counts.add(sample.labels(), (double) micros.count());

@@ -15,7 +15,9 @@ public final class PrometheusExposition {
 
   private static final Logger log = LoggerFactory.getLogger(PrometheusExposition.class);
 
-  /** Half of Prometheus's default scrape timeout. */
+  /**
+   * How long a scrape waits for a server's metrics: half of Prometheus's default scrape timeout.
+   */
   private static final long READ_TIMEOUT_MS = 5_000;
 
   private PrometheusExposition() {}
@@ -30,12 +32,18 @@ public final class PrometheusExposition {
     return families.toText();
   }
 
-  /** Returns the values that {@link #scrape} would report for the servers, and blocks likewise. */
+  /**
+   * Returns the samples that {@link #scrape} would report for the given servers. Like that method,
+   * it blocks.
+   */
   public static List<PrometheusSample> samples(List<MetricsSource> servers) {
     return read(servers).samples();
   }
 
-  /** Formats one server's metrics for its own endpoint, which does not export aliases. */
+  /**
+   * Formats one server's metrics for that server's own Prometheus endpoint. Metrics are not
+   * repeated under their alias names.
+   */
   public static String format(MetricsSnapshot snapshot, boolean includeJvmMetrics) {
     PrometheusFamilies families = new PrometheusFamilies();
     new PrometheusConverter(families).add(snapshot);

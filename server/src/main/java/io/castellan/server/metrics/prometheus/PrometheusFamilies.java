@@ -41,7 +41,10 @@ final class PrometheusFamilies {
     return family(name, help, "summary");
   }
 
-  /** Returns an existing family of this name, because Prometheus rejects a second TYPE line. */
+  /**
+   * Returns the metric family with this name, creating it if necessary. An existing family is
+   * reused because Prometheus rejects a second TYPE line for the same name.
+   */
   private Family family(String name, String help, String type) {
     return families.computeIfAbsent(name, key -> new Family(name, help, type, new ArrayList<>()));
   }

@@ -8,10 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives Prometheus names from MBean names, as the rules for jmx_exporter that Strimzi and most
- * other dashboards use. For example, {@code
- * kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec} becomes {@code
- * kafka_server_brokertopicmetrics_bytesin_total}.
+ * Derives Prometheus names from MBean names, following the jmx_exporter rules that Strimzi and most
+ * dashboards use. For example, {@code kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec}
+ * becomes {@code kafka_server_brokertopicmetrics_bytesin_total}.
  */
 public final class PrometheusNames {
   private static final String PER_SECOND = "PerSec";

@@ -54,7 +54,8 @@ class MonitoringConfigTest {
 
   @TempDir Path dir;
 
-  // The workload only has to stay open, so that its client remains connected.
+  // The test never references the workload resource. It is held open only to keep a client
+  // connected.
   @SuppressWarnings("try")
   @Test
   void everyDashboardAndAlertQueryReturnsData() throws Exception {
